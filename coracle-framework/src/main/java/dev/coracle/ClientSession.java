@@ -2,7 +2,7 @@ package dev.coracle;
 
 import dev.coracle.effects.Once;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.command.SessionSequenceWindow;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientSession<C, R extends @Nullable Object> implements Proposer<C, R> {
     private final CommandSender<C, R> commands;
-    private final SessionWindow window;
+    private final SessionSequenceWindow window;
 
-    ClientSession(CommandSender<C, R> commands, SessionWindow window) {
+    ClientSession(CommandSender<C, R> commands, SessionSequenceWindow window) {
         this.commands = commands;
         this.window = window;
     }

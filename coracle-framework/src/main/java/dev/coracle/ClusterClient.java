@@ -3,8 +3,8 @@ package dev.coracle;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.BackupReceiver;
-import dev.coracle.internal.client.ClientRequestOrigin;
-import dev.coracle.internal.client.OperatorCalls;
+import dev.coracle.internal.client.ClientRequestContext;
+import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.effects.leader.EffectAdminClient;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
@@ -133,15 +133,15 @@ public final class ClusterClient implements AutoCloseable {
         }
     }
 
-    private final ClientRequestOrigin origin;
+    private final ClientRequestContext origin;
     private final PendingRequestTracker requests;
-    private final OperatorCalls calls;
+    private final MemberAdminClient calls;
 
     private ClusterClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials);
         World.Worker worker = world.threads().worker("coracle-operator");
-        origin = new ClientRequestOrigin(
-                new ClientRequestOrigin.Options(
+        origin = new ClientRequestContext(
+                new ClientRequestContext.Options(
                         builder.addresses,
                         builder.clusterName,
                         /* repeatsLostQueries= */ true,
@@ -150,7 +150,7 @@ public final class ClusterClient implements AutoCloseable {
                 caller,
                 worker);
         requests = new PendingRequestTracker(origin, MAX_PENDING_BYTES, builder.requestTimeout);
-        calls = new OperatorCalls(origin.cluster(), caller, worker, origin, builder.requestTimeout);
+        calls = new MemberAdminClient(origin.cluster(), caller, worker, origin, builder.requestTimeout);
     }
 
     /** Returns a new builder for a cluster client. */

@@ -5,7 +5,7 @@ import dev.coracle.internal.records.BytesCodec;
 import dev.coracle.internal.records.EnumEncoding;
 import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
-import dev.coracle.internal.records.PlainCodec;
+import dev.coracle.internal.records.FunctionBasedCodec;
 import dev.coracle.internal.records.RecordCodec;
 import dev.coracle.internal.records.TypeCodec;
 import java.lang.reflect.Type;
@@ -200,7 +200,7 @@ public interface Codec<T extends @Nullable Object> {
 
     /** Returns a codec that encodes an {@code Integer} as four bytes in big-endian order. */
     static Codec<Integer> int32() {
-        return new PlainCodec<>(
+        return new FunctionBasedCodec<>(
                 value -> ByteBuffer.allocate(Integer.BYTES).putInt(value).array(), bytes -> {
                     if (bytes.length != Integer.BYTES) {
                         throw new IllegalArgumentException(
@@ -216,7 +216,7 @@ public interface Codec<T extends @Nullable Object> {
      */
     static <E extends Enum<E>> Codec<E> enums(Class<E> type) {
         EnumEncoding constants = new EnumEncoding(type);
-        return new PlainCodec<>(
+        return new FunctionBasedCodec<>(
                 constant -> utf8().encode(constant.name()),
                 bytes -> type.cast(constants.constant(utf8().decode(bytes))));
     }

@@ -5,11 +5,11 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.client.LiveRestore;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.client.OnlineRestoreClient;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -166,7 +166,7 @@ public final class GroupRestore {
     }
 
     /** Runs the restore, and returns the names of the restored groups. */
-    List<String> run(LiveRestore restore) throws IOException {
+    List<String> run(OnlineRestoreClient restore) throws IOException {
         if (backup == null) {
             List<String> groups = List.of(Objects.requireNonNull(name));
             restore.run(
@@ -222,10 +222,10 @@ public final class GroupRestore {
         }
     }
 
-    private List<String> runOne(LiveRestore restore, String itsType, List<Boolean> wanted) throws IOException {
+    private List<String> runOne(OnlineRestoreClient restore, String itsType, List<Boolean> wanted) throws IOException {
         List<String> groups = List.of(Objects.requireNonNull(name));
         GroupDeclaration declared =
-                new GroupDeclaration(groups.get(0), 0, new GroupTraits(itsType, ClusterKinds.NONE, false), 0);
+                new GroupDeclaration(groups.get(0), 0, new ImmutableGroupProperties(itsType, ClusterKindMatcher.NONE, false), 0);
         restore.run(
                 new RestoreStep.Request(List.of(declared), groups, replaces),
                 Objects.requireNonNull(backup),

@@ -4,18 +4,18 @@ import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.application.GuardedRequestObserver;
-import dev.coracle.internal.backup.GroupSelection;
+import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.client.ClientRequestOrigin;
-import dev.coracle.internal.client.GroupAdministration;
+import dev.coracle.internal.client.ClientRequestContext;
+import dev.coracle.internal.client.HostedGroupAdminClient;
 import dev.coracle.internal.client.GroupRouteCache;
 import dev.coracle.internal.client.HostBackupDownloader;
-import dev.coracle.internal.client.LiveRestore;
-import dev.coracle.internal.client.OperatorCalls;
+import dev.coracle.internal.client.OnlineRestoreClient;
+import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.client.PlacementClient;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.membership.RemoveLostHostTask;
@@ -193,31 +193,31 @@ public final class HostClient implements AutoCloseable {
         }
     }
 
-    private final ClientRequestOrigin root;
+    private final ClientRequestContext root;
 
     private final PendingRequestTracker rootRequests;
-    private final OperatorCalls calls;
+    private final MemberAdminClient calls;
     private final GroupRouteCache groups;
-    private final GroupAdministration administration;
+    private final HostedGroupAdminClient administration;
     private final PlacementClient placement;
     private final Supplier<Long> nonces;
     private final World world;
     private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
 
     private HostClient(Builder builder, World world) {
-        Caller caller = world.networks().caller(builder.credentials, ClusterKinds.HOST);
+        Caller caller = world.networks().caller(builder.credentials, ClusterKindMatcher.HOST);
         World.Worker worker = world.threads().worker("coracle-client");
         Duration timeout = builder.requestTimeout;
-        root = new ClientRequestOrigin(
-                new ClientRequestOrigin.Options(
+        root = new ClientRequestContext(
+                new ClientRequestContext.Options(
                         builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
                 world,
                 caller,
                 worker);
         rootRequests = new PendingRequestTracker(root, MAX_OPERATOR_BYTES, timeout);
-        calls = new OperatorCalls(root.cluster(), caller, worker, root, timeout);
+        calls = new MemberAdminClient(root.cluster(), caller, worker, root, timeout);
         groups = new GroupRouteCache(root, worker, builder.maxPendingBytes, timeout, builder.requestObserver);
-        administration = new GroupAdministration(calls, groups, caller);
+        administration = new HostedGroupAdminClient(calls, groups, caller);
         placement = new PlacementClient(calls);
         nonces = world.random()::nextLong;
         this.world = world;
@@ -381,7 +381,7 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException if reading fails, the backup is invalid, or the hosts refuse the restore
      */
     public List<String> restore(GroupRestore restore) throws IOException {
-        List<String> names = restore.run(new LiveRestore(calls, rootRequests, world));
+        List<String> names = restore.run(new OnlineRestoreClient(calls, rootRequests, world));
         names.stream().map(GroupNames::setOf).distinct().forEach(this::forget);
         return names;
     }
@@ -601,7 +601,7 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException if writing fails or a group cannot be backed up
      */
     public void backup(OutputStream out) throws IOException {
-        backup(GroupSelection.matching(group -> true), out);
+        backup(BackupGroupFilter.matching(group -> true), out);
     }
 
     /**
@@ -616,7 +616,7 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException if writing fails or a group cannot be backed up
      */
     public List<String> backupMatching(Predicate<String> wanted, OutputStream out) throws IOException {
-        return writeBackup(GroupSelection.matching(wanted), out);
+        return writeBackup(BackupGroupFilter.matching(wanted), out);
     }
 
     /**
@@ -628,14 +628,14 @@ public final class HostClient implements AutoCloseable {
      * @throws IOException if writing fails or a group cannot be backed up
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException {
-        backup(GroupSelection.of(groups), out);
+        backup(BackupGroupFilter.of(groups), out);
     }
 
-    void backup(GroupSelection selection, OutputStream out) throws IOException {
+    void backup(BackupGroupFilter selection, OutputStream out) throws IOException {
         writeBackup(selection, out).forEach(warning -> LOG.warn("{}", warning));
     }
 
-    private List<String> writeBackup(GroupSelection selection, OutputStream out) throws IOException {
+    private List<String> writeBackup(BackupGroupFilter selection, OutputStream out) throws IOException {
         HostBackupDownloader backup = new HostBackupDownloader(calls, nonces.get());
         backup.write(selection, out);
         return backup.warnings();

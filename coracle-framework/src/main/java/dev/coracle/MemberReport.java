@@ -1,7 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.status.ClusterProblems;
+import dev.coracle.internal.status.ClusterProblemReporter;
 import dev.coracle.internal.status.StatusCall;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
@@ -289,7 +289,7 @@ public record MemberReport(
      * @param reports the reports of all members
      */
     public static List<String> problems(List<MemberReport> reports) {
-        return ClusterProblems.of(reports);
+        return ClusterProblemReporter.of(reports);
     }
 
     /** Returns true if the member responded with a status report. */

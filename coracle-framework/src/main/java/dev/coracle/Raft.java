@@ -9,13 +9,13 @@ import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.effects.leader.EffectAdminClient;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.hosts.replicas.PendingReplica;
+import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.replicas.ReplicaCallHandler;
 import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
@@ -74,7 +74,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         implements Proposer<C, R>, AutoCloseable {
     // Exactly one of the two fields "own" and "pending" is non-null.
     private final @Nullable GroupEngine<C, R, S> own;
-    private final @Nullable PendingReplica<C, R, S> pending;
+    private final @Nullable UncreatedReplicaPlaceholder<C, R, S> pending;
 
     /** Whether this is a replica on a {@link RaftHost}, which then manages the group's membership. */
     private final boolean hosted;
@@ -85,7 +85,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         this.hosted = hosted;
     }
 
-    Raft(PendingReplica<C, R, S> pending) {
+    Raft(UncreatedReplicaPlaceholder<C, R, S> pending) {
         this.own = null;
         this.pending = pending;
         this.hosted = true;
@@ -177,7 +177,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * @throws IllegalArgumentException if {@code nextSequence} is not positive
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
-        return new ClientSession<>(engine().commands(), SessionWindow.resumed(id, nextSequence));
+        return new ClientSession<>(engine().commands(), SessionSequenceWindow.resumed(id, nextSequence));
     }
 
     /**
@@ -487,7 +487,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      *     joint
      */
     public CompletableFuture<@Nullable Void> leaveJoint() {
-        return send(new LeaveJointTask());
+        return send(new LeaveJointConsensusTask());
     }
 
     /**

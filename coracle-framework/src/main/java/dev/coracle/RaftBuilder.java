@@ -10,11 +10,11 @@ import dev.coracle.internal.application.GuardedStorageObserver;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.process.ProcessEngine;
-import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.settings.ClusterLogEntryId;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.TopicPublisher;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
-import dev.coracle.internal.world.RealThreads;
+import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
 import io.grpc.ChannelCredentials;
@@ -597,8 +597,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @param entry the entry as {@code CLUSTER:INDEX}, as given in the message of the {@link StopReason}
      */
     public RaftBuilder<C, R, S> skipEntry(String entry) {
-        ClusterEntryId parsed =
-                ClusterEntryId.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
+        ClusterLogEntryId parsed =
+                ClusterLogEntryId.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
         settings.skippedEntries = Stream.concat(settings.skippedEntries.stream(), Stream.of(parsed))
                 .toList();
         return this;
@@ -899,7 +899,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> running(
             GroupEngine<C, R, S> root, World world) {
         Raft<C, R, S> started = new Raft<>(root, false);
-        if (!root.settings().daemonThreads && world.threads() instanceof RealThreads) {
+        if (!root.settings().daemonThreads && world.threads() instanceof PlatformThreadWorkerFactory) {
             // One non-daemon thread is enough to keep the JVM alive, so the worker threads can remain daemons.
             world.threads().runToEnd("coracle-" + Long.toUnsignedString(started.id()), started.engine()::awaitStopped);
         }

@@ -4,23 +4,23 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.client.ClientRequestOrigin;
-import dev.coracle.internal.client.OperatorCalls;
-import dev.coracle.internal.client.ResultUnwrapper;
-import dev.coracle.internal.client.StoreCaller;
+import dev.coracle.internal.client.ClientRequestContext;
+import dev.coracle.internal.client.MemberAdminClient;
+import dev.coracle.internal.client.NullableResultUnwrapper;
+import dev.coracle.internal.client.StoreRpcCaller;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.request.RequestTraces;
+import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.rpc.ClusterIdentity;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.StoreOverrides;
+import dev.coracle.internal.settings.StoreReservedSettingsTracker;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.state.NativeLogFormat;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.transport.ByteBudget;
 import io.grpc.ChannelCredentials;
 import java.time.Duration;
@@ -76,7 +76,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private long maxPendingBytes = 64 << 20;
         private Consumer<? super C> commandCheck = command -> {};
         private ToIntFunction<? super C> commandVersion = command -> 0;
-        private StoreOverrides storeOverrides = StoreOverrides.NONE;
+        private StoreReservedSettingsTracker storeOverrides = StoreReservedSettingsTracker.NONE;
 
         private Builder(Codec<C> commands, Codec<R> results) {
             this.commands = Objects.requireNonNull(commands, "commands");
@@ -277,7 +277,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     RaftClient(
             GroupTypeSettings<C, R, ?> type,
             PendingRequestTracker requests,
-            VersionGate gate,
+            CommandVersionGate gate,
             Supplier<Long> nonces,
             Supplier<CompletableFuture<?>> administratorCheck,
             Supplier<List<Member>> members) {
@@ -302,17 +302,17 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
     private RaftClient(Builder<C, R> builder, World world) {
         Function<String, Caller> callers = kind -> world.networks().caller(builder.credentials, kind);
         Caller caller = builder.kind.equals(ClusterKind.STORE)
-                ? new StoreCaller(callers)
+                ? new StoreRpcCaller(callers)
                 : callers.apply(builder.kind.toString());
         World.Worker worker = world.threads().worker("coracle-client");
-        ClientRequestOrigin origin = new ClientRequestOrigin(
-                new ClientRequestOrigin.Options(
+        ClientRequestContext origin = new ClientRequestContext(
+                new ClientRequestContext.Options(
                         builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
                 world,
                 caller,
                 worker);
-        OperatorCalls operatorCalls =
-                new OperatorCalls(origin.cluster(), caller, worker, origin, builder.requestTimeout);
+        MemberAdminClient operatorCalls =
+                new MemberAdminClient(origin.cluster(), caller, worker, origin, builder.requestTimeout);
         administratorCheck = operatorCalls::checkAdministrator;
         members = () -> origin.members().members();
         onClose = () -> {
@@ -324,9 +324,9 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         commands = new CommandSender<>(
                 new CommandSender.Options<>(
                         codec,
-                        ResultUnwrapper.around(builder.results, origin.cluster()),
+                        NullableResultUnwrapper.around(builder.results, origin.cluster()),
                         builder.commandCheck,
-                        command -> CommandRequirements.of(
+                        command -> CommandAppendPreconditions.of(
                                 CompatibilityVersion.needed(command, codec, 0, commandVersion.applyAsInt(command)),
                                 true),
                         NativeLogFormat.INSTANCE,
@@ -338,8 +338,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         builder.maxPendingBytes,
                         ByteBudget.Share.UNLIMITED,
                         builder.requestTimeout,
-                        new RequestTraces(builder.requestObserver, "")),
-                VersionGate.ofClient(origin.route(), origin.cluster()::id));
+                        new RequestTraceFactory(builder.requestObserver, "")),
+                CommandVersionGate.ofClient(origin.route(), origin.cluster()::id));
     }
 
     /**
@@ -439,7 +439,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
      * @throws IllegalArgumentException if {@code nextSequence} is not positive
      */
     public ClientSession<C, R> session(SessionId id, long nextSequence) {
-        return new ClientSession<>(commands, SessionWindow.resumed(id, nextSequence));
+        return new ClientSession<>(commands, SessionSequenceWindow.resumed(id, nextSequence));
     }
 
     /**

@@ -1,16 +1,16 @@
 package dev.coracle;
 
-import dev.coracle.internal.backup.GroupSelection;
+import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
-import dev.coracle.internal.hosts.replicas.LocalClient;
-import dev.coracle.internal.hosts.replicas.PendingReplica;
+import dev.coracle.internal.hosts.replicas.HostLocalGroupClient;
+import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.member.GroupEngine;
@@ -86,7 +86,7 @@ public final class RaftHost implements AutoCloseable {
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaSlot slot = slot(name, type);
         return (RaftClient<C, R>) slot.clients().client(() -> {
-            LocalClient client = host.replicas().newClient(slot, type.settings());
+            HostLocalGroupClient client = host.replicas().newClient(slot, type.settings());
             return new RaftClient<>(
                     type.settings().withAddsNoEffectsOf(declarations.typeOf(name, type.settings())),
                     client.requests(),
@@ -156,7 +156,7 @@ public final class RaftHost implements AutoCloseable {
             String name, GroupType<C, R, S> type) {
         ReplicaSlot slot = slot(name, type);
         return host.awaitsOtherHosts(slot)
-                ? Optional.of(new Raft<>(new PendingReplica<C, R, S>(
+                ? Optional.of(new Raft<>(new UncreatedReplicaPlaceholder<C, R, S>(
                         slot.whenRunning(), () -> slot.status().whyNotRunning(), host.root())))
                 : Optional.empty();
     }
@@ -459,7 +459,7 @@ public final class RaftHost implements AutoCloseable {
      *     host is not running
      */
     public void backup(OutputStream out) throws IOException, StorageException {
-        backup(GroupSelection.matching(group -> true), out);
+        backup(BackupGroupFilter.matching(group -> true), out);
     }
 
     /**
@@ -470,10 +470,10 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if one of the groups does not exist
      */
     public void backup(Collection<String> groups, OutputStream out) throws IOException, StorageException {
-        backup(GroupSelection.of(groups), out);
+        backup(BackupGroupFilter.of(groups), out);
     }
 
-    private void backup(GroupSelection selection, OutputStream out) throws IOException, StorageException {
+    private void backup(BackupGroupFilter selection, OutputStream out) throws IOException, StorageException {
         // If a selected group runs on only some hosts, back up through a client, which can fetch the group from those
         // hosts. This works even when the cluster's list of groups cannot be read.
         if (!host.root().node().hasStopped()
@@ -487,7 +487,7 @@ public final class RaftHost implements AutoCloseable {
         }
         CatalogueState catalogue = readCatalogue();
         HostBackupHeader head = selection.headOf(catalogue);
-        List<GroupRow> rows = head.groups().stream().map(catalogue::require).toList();
+        List<CatalogueGroupRecord> rows = head.groups().stream().map(catalogue::require).toList();
         boolean placed = rows.stream().anyMatch(row -> row.assignment() != null);
         boolean connected = host.replicas().hasEffects() && !selection.isSingle();
         if (!placed && (!connected || rows.size() == 1)) {
@@ -508,13 +508,13 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private void backupByClient(GroupSelection selection, OutputStream out) throws IOException {
+    private void backupByClient(BackupGroupFilter selection, OutputStream out) throws IOException {
         try (HostClient hosts = openClient()) {
             hosts.backup(selection, out);
         }
     }
 
-    private void requireNotStopped(GroupRow row) {
+    private void requireNotStopped(CatalogueGroupRecord row) {
         ReplicaSlot slot = host.replicas().slot(row.name(), row.id());
         if (slot != null && slot.status().hasFailed()) {
             throw notRunning(row.name());

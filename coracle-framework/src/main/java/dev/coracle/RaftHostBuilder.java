@@ -3,11 +3,11 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -36,7 +36,7 @@ public final class RaftHostBuilder {
     private boolean hasHeartbeatTicks;
 
     RaftHostBuilder() {
-        settings.kind = ClusterKinds.HOST;
+        settings.kind = ClusterKindMatcher.HOST;
         settings.dialect = Dialect.NATIVE;
         settings.commandVersion = CatalogueCommand::applicationVersion;
     }
@@ -452,10 +452,10 @@ public final class RaftHostBuilder {
 
     private static void requireHostId(MemberConfiguration<?, ?, ?> host, String setting, long id) {
         host.require(
-                id == ReplicaRow.hostOf(id),
+                id == CatalogueReplicaRecord.hostOf(id),
                 setting,
                 "the id " + Long.toUnsignedString(id),
-                "must be at most " + ReplicaRow.MAX_HOST_ID + " on a host");
+                "must be at most " + CatalogueReplicaRecord.MAX_HOST_ID + " on a host");
     }
 
     private static MemberConfiguration<?, ?, ?> newReplica(

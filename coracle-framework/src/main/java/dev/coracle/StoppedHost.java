@@ -5,17 +5,17 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.HostBackupHeader;
-import dev.coracle.internal.backup.HostRestore;
-import dev.coracle.internal.base.ClusterKinds;
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.backup.HostBackupRestorer;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -64,7 +64,7 @@ public final class StoppedHost implements AutoCloseable {
      */
     public static final class Source {
         private interface Addition {
-            void to(HostRestore restore, World world, HostRestore.Options options) throws IOException, StartException;
+            void to(HostBackupRestorer restore, World world, HostBackupRestorer.Options options) throws IOException, StartException;
         }
 
         private final Addition addition;
@@ -95,7 +95,7 @@ public final class StoppedHost implements AutoCloseable {
          */
         public Source publishing() {
             return new Source((restore, world, options) ->
-                    addition.to(restore, world, new HostRestore.Options(true, options.lastEvents())));
+                    addition.to(restore, world, new HostBackupRestorer.Options(true, options.lastEvents())));
         }
 
         /**
@@ -108,11 +108,11 @@ public final class StoppedHost implements AutoCloseable {
             return new Source((restore, world, options) -> addition.to(
                     restore,
                     world,
-                    new HostRestore.Options(options.publishes(), listener.andThen(options.lastEvents()))));
+                    new HostBackupRestorer.Options(options.publishes(), listener.andThen(options.lastEvents()))));
         }
 
-        private static GroupTraits traitsOf(GroupTypeSettings<?, ?, ?> type, String name, World world) {
-            return new GroupTraits(
+        private static ImmutableGroupProperties traitsOf(GroupTypeSettings<?, ?, ?> type, String name, World world) {
+            return new ImmutableGroupProperties(
                     type.name(),
                     type.template().kind,
                     type.parts().apply(name, world).machine() instanceof DiskStateMachine);
@@ -142,19 +142,19 @@ public final class StoppedHost implements AutoCloseable {
      * simulation.
      */
     public static StoppedHost open(Path path, World world) throws StartException, StorageException {
-        ClusterFile file = ClusterFile.read(world.disk(), path);
+        ClusterIdentityFile file = ClusterIdentityFile.read(world.disk(), path);
         if (file == null) {
             throw new StartException(
-                    StartException.Kind.NO_DATA, path + " holds no host: there is no file " + ClusterFile.NAME);
+                    StartException.Kind.NO_DATA, path + " holds no host: there is no file " + ClusterIdentityFile.NAME);
         }
-        if (!file.kind().equals(ClusterKinds.HOST)) {
+        if (!file.kind().equals(ClusterKindMatcher.HOST)) {
             throw new StartException(
                     StartException.Kind.REFUSED, path + " holds a single member and no host: use StoppedMember");
         }
         DataDirectory directory = DataDirectory.openForHost(world.disk(), path);
         boolean done = false;
         try {
-            if (directory.member().state() == ClusterFile.State.LEFT) {
+            if (directory.member().state() == ClusterIdentityFile.State.LEFT) {
                 throw new StartException(
                         StartException.Kind.REFUSED,
                         MemberIds.nameOf(file.id()) + " in " + path
@@ -216,9 +216,9 @@ public final class StoppedHost implements AutoCloseable {
      */
     public static void restore(Path path, StoreRevisions revisions, World world, Source... sources)
             throws StartException, IOException, StorageException {
-        HostRestore restore = new HostRestore(world, revisions);
+        HostBackupRestorer restore = new HostBackupRestorer(world, revisions);
         for (Source source : sources) {
-            source.addition.to(restore, world, new HostRestore.Options(false, last -> {}));
+            source.addition.to(restore, world, new HostBackupRestorer.Options(false, last -> {}));
         }
         restore.run(path);
     }
@@ -233,8 +233,8 @@ public final class StoppedHost implements AutoCloseable {
      */
     public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
             throws StartException, IOException, StorageException {
-        HostRestore restore = new HostRestore(World.real(), StoreRevisions.LARGE);
-        restore.addHost(backup, new HostRestore.Options(false, last -> {}));
+        HostBackupRestorer restore = new HostBackupRestorer(World.real(), StoreRevisions.LARGE);
+        restore.addHost(backup, new HostBackupRestorer.Options(false, last -> {}));
         restore.runWithoutGroups(dataDirectory);
     }
 
@@ -320,7 +320,7 @@ public final class StoppedHost implements AutoCloseable {
                 .stored
                 .catalogue();
         Map<String, StoppedHost> sources = new TreeMap<>();
-        for (GroupRow row : catalogue.groups().values()) {
+        for (CatalogueGroupRecord row : catalogue.groups().values()) {
             if (wanted.test(row.name())) {
                 sources.put(row.name(), bestOf(hosts, row));
             }
@@ -337,12 +337,12 @@ public final class StoppedHost implements AutoCloseable {
      * because a host that was offline may still have an older group with the same name that has since been deleted or
      * replaced.
      */
-    private boolean hasReplicaOf(GroupRow group) {
-        GroupRow own = stored.catalogue().group(group.name());
+    private boolean hasReplicaOf(CatalogueGroupRecord group) {
+        CatalogueGroupRecord own = stored.catalogue().group(group.name());
         return own != null && own.clusterId() == group.clusterId() && own.replicaOn(id()) != null;
     }
 
-    private static StoppedHost bestOf(List<StoppedHost> hosts, GroupRow group) throws StorageException {
+    private static StoppedHost bestOf(List<StoppedHost> hosts, CatalogueGroupRecord group) throws StorageException {
         StoppedHost best = null;
         EntryId bestLast = new EntryId(0, 0);
         StringBuilder damage = new StringBuilder();
@@ -405,9 +405,9 @@ public final class StoppedHost implements AutoCloseable {
      */
     private void write(String group, LogContents log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {
-        ClusterFile file = stored.file();
-        GroupRow row = stored.row(group);
-        GroupIdentity identity = new GroupIdentity(
+        ClusterIdentityFile file = stored.file();
+        CatalogueGroupRecord row = stored.row(group);
+        GroupMemberIdentity identity = new GroupMemberIdentity(
                 file.dialect(),
                 row.clusterId(),
                 file.clusterName(),

@@ -5,22 +5,22 @@ import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.GroupBackupFormat;
-import dev.coracle.internal.backup.RestoredDigests;
+import dev.coracle.internal.backup.BackupDigestRangeFinder;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
-import dev.coracle.internal.backup.RestoredLog;
-import dev.coracle.internal.backup.StoreRevisionLimiter;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.backup.RestoredLogSummary;
+import dev.coracle.internal.backup.RestoredRevisionLimiter;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.ConfigurationReplayer;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.EffectAgreementFile;
-import dev.coracle.internal.effects.state.EffectEntry;
-import dev.coracle.internal.effects.state.LastEventReader;
+import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.LastEventIdFinder;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.LogFormat;
@@ -78,7 +78,7 @@ public final class StoppedMember implements AutoCloseable {
 
     private final World world;
     private final DataDirectory directory;
-    private final ClusterFile file;
+    private final ClusterIdentityFile file;
     private final SnapshotStore snapshots;
     private final LogStore log;
     private final LogStore.Recovered recovered;
@@ -86,7 +86,7 @@ public final class StoppedMember implements AutoCloseable {
     private EntryId last;
 
     private StoppedMember(
-            World world, DataDirectory directory, ClusterFile file, FileSnapshotStore snapshots, LogStore log)
+            World world, DataDirectory directory, ClusterIdentityFile file, FileSnapshotStore snapshots, LogStore log)
             throws IOException, StorageException {
         this.world = world;
         this.directory = directory;
@@ -150,15 +150,15 @@ public final class StoppedMember implements AutoCloseable {
     public static StoppedMember open(Path path, @Nullable LogStoreFactory logStore, World world)
             throws StartException, StorageException {
         Disk disk = world.disk();
-        if (ClusterFile.read(disk, path) == null) {
+        if (ClusterIdentityFile.read(disk, path) == null) {
             throw new StartException(
-                    StartException.Kind.NO_DATA, path + " holds no member: there is no file " + ClusterFile.NAME);
+                    StartException.Kind.NO_DATA, path + " holds no member: there is no file " + ClusterIdentityFile.NAME);
         }
         DataDirectory directory = lock(disk, path, logStore);
         LogStore log = null;
         boolean done = false;
         try {
-            ClusterFile file = directory.member();
+            ClusterIdentityFile file = directory.member();
             requireSurvivor(directory, file);
             FileSnapshotStore snapshots = FileSnapshotStore.open(disk, directory.snapshots(), GROUP);
             log = openLog(disk, directory, snapshots, logStore);
@@ -166,7 +166,7 @@ public final class StoppedMember implements AutoCloseable {
             done = true;
             return member;
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("read", path, e);
+            throw ClusterIdentityFile.ioFailure("read", path, e);
         } finally {
             if (!done) {
                 close(log, directory);
@@ -236,13 +236,13 @@ public final class StoppedMember implements AutoCloseable {
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
             directory.beginRestore();
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
-            RestoredDigests agreed = new RestoredDigests();
+            BackupDigestRangeFinder agreed = new BackupDigestRangeFinder();
             CompatibilityVersion required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 required = fill(log, streams(world, snapshots), reader, agreed);
             }
             BackupHeader head = reader.head();
-            ClusterFile file = RestoredLog.clusterFile(
+            ClusterIdentityFile file = RestoredLogSummary.clusterFile(
                             head, newClusterId(world), head.clusterName(), head.id(), head.kind())
                     .withFloor(required);
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
@@ -265,15 +265,15 @@ public final class StoppedMember implements AutoCloseable {
      * run the restored data.
      */
     private static CompatibilityVersion fill(
-            LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, RestoredDigests agreed)
+            LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, BackupDigestRangeFinder agreed)
             throws IOException, StorageException {
         log.recover(GROUP);
         long id = reader.head().id();
-        RestoredLog restored = RestoredLog.fill(
+        RestoredLogSummary restored = RestoredLogSummary.fill(
                 reader,
                 id,
                 table -> table.withConfiguration(ConfState.ofVoters(id), MemberIds.byId()),
-                RestoredLog.Snapshots.of(snapshots, log),
+                RestoredLogSummary.Snapshots.of(snapshots, log),
                 entry -> log.append(GROUP, HardState.EMPTY, List.of(agreed.take(entry))));
         log.append(
                 GROUP, new HardState(restored.last().term(), 0, restored.last().index()), List.of());
@@ -294,16 +294,16 @@ public final class StoppedMember implements AutoCloseable {
                 : logStore.open(directory.log(), snapshots);
     }
 
-    private static void requireSurvivor(DataDirectory directory, ClusterFile file)
+    private static void requireSurvivor(DataDirectory directory, ClusterIdentityFile file)
             throws StartException, StorageException {
         String fault = null;
         if (file.dialect() != Dialect.NATIVE) {
-            fault = "is of a cluster that speaks " + ClusterFile.dialectText(file.dialect())
+            fault = "is of a cluster that speaks " + ClusterIdentityFile.dialectText(file.dialect())
                     + ", whose members carry no id of their cluster: old ones could not be kept out";
-        } else if (file.kind().equals(ClusterKinds.HOST)) {
+        } else if (file.kind().equals(ClusterKindMatcher.HOST)) {
             fault =
                     "is a RaftHost with many groups: write a backup with `cluster backup --from DIR` or StoppedHost, and restore that";
-        } else if (file.state() == ClusterFile.State.LEFT) {
+        } else if (file.state() == ClusterIdentityFile.State.LEFT) {
             fault = "left its cluster or was removed from it, and has nothing that came later. Take another survivor";
         } else if (!directory.holdsLog()) {
             fault = directory.holdsAnyLog()
@@ -340,7 +340,7 @@ public final class StoppedMember implements AutoCloseable {
      * member to find out which events were preserved.
      */
     public Optional<LastEvent> lastEvent() throws StorageException {
-        LastEventReader reader = new LastEventReader();
+        LastEventIdFinder reader = new LastEventIdFinder();
         EntryId snapshot = recovered.snapshot().id();
         try {
             if (snapshot.index() > 0) {
@@ -351,7 +351,7 @@ public final class StoppedMember implements AutoCloseable {
             }
             forEachEntry(reader::readEntry);
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("read", directory.path(), e);
+            throw ClusterIdentityFile.ioFailure("read", directory.path(), e);
         }
         return reader.lastEvent(recovered.hardState().commit());
     }
@@ -398,8 +398,8 @@ public final class StoppedMember implements AutoCloseable {
                 out);
     }
 
-    private EffectAgreementFile agreements() {
-        return new EffectAgreementFile(world.disk(), directory.path(), file.incarnation());
+    private VerifiedDigestIndexFile agreements() {
+        return new VerifiedDigestIndexFile(world.disk(), directory.path(), file.incarnation());
     }
 
     /**
@@ -432,7 +432,7 @@ public final class StoppedMember implements AutoCloseable {
         try {
             maybeAddJump(entries, revisions, clusterId);
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("read", directory.path(), e);
+            throw ClusterIdentityFile.ioFailure("read", directory.path(), e);
         }
         beginCluster(entries, clusterId);
     }
@@ -451,18 +451,18 @@ public final class StoppedMember implements AutoCloseable {
                     directory.path() + " has the members " + members()
                             + "; start them, and release the publishers with `cluster effects --release`");
         }
-        ClusterFile current = directory.member();
+        ClusterIdentityFile current = directory.member();
         if (current.floor().covers(CompatibilityVersion.EFFECTS)) {
             long term = Math.max(recovered.hardState().term(), last.term()) + 1;
             commit(List.of(new Entry(
-                    term, last.index() + 1, EntryType.NORMAL, new EffectEntry.Release(current.clusterId()).encode())));
+                    term, last.index() + 1, EntryType.NORMAL, new EffectLogEntry.Release(current.clusterId()).encode())));
         }
     }
 
     private void maybeAddJump(List<Entry> entries, StoreRevisions revisions, long clusterId)
             throws StartException, IOException, StorageException {
         if (revisions == StoreRevisions.SMALL) {
-            StoreRevisionLimiter small = new StoreRevisionLimiter(file.kind());
+            RestoredRevisionLimiter small = new RestoredRevisionLimiter(file.kind());
             small.readSnapshot(snapshots, recovered.snapshot());
             forEachEntry(small::readEntry);
             entries.add(small.entryAfter(entries.get(entries.size() - 1).id(), clusterId, world.timeMillis()));

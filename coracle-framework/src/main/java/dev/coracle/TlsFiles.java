@@ -3,8 +3,8 @@ package dev.coracle;
 import dev.coracle.internal.tls.CredentialFiles;
 import dev.coracle.internal.tls.CredentialWatcher;
 import dev.coracle.internal.tls.ReloadableCredentials;
-import dev.coracle.internal.world.RealClock;
-import dev.coracle.internal.world.RealThreads;
+import dev.coracle.internal.world.SystemClockSource;
+import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TlsFiles {
     /** The worker that polls all of this process's credential files for changes. */
-    private static final World.Worker WATCHER = RealThreads.sharedWorker("coracle-certificates");
+    private static final World.Worker WATCHER = PlatformThreadWorkerFactory.sharedWorker("coracle-certificates");
 
     private final CredentialFiles files;
     private final ReloadableCredentials credentials;
@@ -35,7 +35,7 @@ public final class TlsFiles {
     private TlsFiles(CredentialFiles files, boolean anonymous) throws IOException {
         this.files = files;
         this.anonymous = anonymous;
-        credentials = files.load(new RealClock());
+        credentials = files.load(new SystemClockSource());
         CredentialWatcher.watch(files, credentials, WATCHER);
     }
 

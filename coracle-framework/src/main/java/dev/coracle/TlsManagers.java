@@ -1,7 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.tls.ReloadableCredentials;
-import dev.coracle.internal.world.RealClock;
+import dev.coracle.internal.world.SystemClockSource;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.util.Arrays;
@@ -39,7 +39,7 @@ public final class TlsManagers {
         return new TlsManagers(new ReloadableCredentials(
                 first("keys", keys, X509ExtendedKeyManager.class),
                 first("trust", trust, X509ExtendedTrustManager.class),
-                new RealClock()));
+                new SystemClockSource()));
     }
 
     /**

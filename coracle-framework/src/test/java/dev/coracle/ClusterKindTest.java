@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.testsupport.Await;
 import java.io.ByteArrayInputStream;
@@ -54,13 +54,13 @@ class ClusterKindTest {
     }
 
     private String storedKind(String name) throws Exception {
-        return ClusterFile.read(new FileDisk(), cluster.directory(name)).kind();
+        return ClusterIdentityFile.read(new FileDisk(), cluster.directory(name)).kind();
     }
 
     /** As an older version does when it writes the file. */
     private void forgetKind(String name) throws Exception {
         FileDisk disk = new FileDisk();
-        ClusterFile.read(disk, cluster.directory(name)).withKind("").write(disk, cluster.directory(name));
+        ClusterIdentityFile.read(disk, cluster.directory(name)).withKind("").write(disk, cluster.directory(name));
     }
 
     @Test
@@ -233,7 +233,7 @@ class ClusterKindTest {
             StoppedMember.restore(backup, cluster.directory("restored"));
         }
 
-        assertThat(ClusterFile.read(new FileDisk(), fixtures).kind()).isEqualTo("application:shop");
+        assertThat(ClusterIdentityFile.read(new FileDisk(), fixtures).kind()).isEqualTo("application:shop");
         assertThat(storedKind("restored")).isEqualTo("application:shop");
         assertThat(Cluster.lines(cluster.start("restored"))).containsExactly("one");
     }

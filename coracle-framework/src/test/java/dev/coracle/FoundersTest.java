@@ -9,7 +9,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.testsupport.Await;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.InvocationHandler;
@@ -76,8 +76,8 @@ class FoundersTest {
         return starts.get(starts.size() - 1);
     }
 
-    private ClusterFile fileIn(String directory) throws Exception {
-        return ClusterFile.read(World.real().disk(), cluster.directory(directory));
+    private ClusterIdentityFile fileIn(String directory) throws Exception {
+        return ClusterIdentityFile.read(World.real().disk(), cluster.directory(directory));
     }
 
     /** Shortens the wait before a cluster is founded. */
@@ -225,7 +225,7 @@ class FoundersTest {
         String directory = replicated ? "pod" : "new";
         if (!replicated) {
             fileIn("pod")
-                    .withState(ClusterFile.State.NEW)
+                    .withState(ClusterIdentityFile.State.NEW)
                     .write(World.real().disk(), Files.createDirectory(cluster.directory(directory)));
         }
 

@@ -9,7 +9,7 @@ import dev.coracle.ValueStateMachine.Next;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.LeaderTaskSender;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -134,7 +134,7 @@ class HostClientTest {
         RaftClient<Long, Long> orders = client.client("orders", SUM);
         ClientSession<Long, Long> session = orders.openSession().join();
         assertThat(orders.query(0L).join()).isZero();
-        assertThat(TaskCodec.Head.read(new ByteReader(queries.get(0))).relayed())
+        assertThat(LeaderTaskCodec.Head.read(new ByteReader(queries.get(0))).relayed())
                 .as("a query may be relayed although the leader is in reach, and could then wait behind one that hangs")
                 .isFalse();
 

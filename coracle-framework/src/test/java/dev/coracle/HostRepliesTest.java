@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.status.HostStatusCall;
@@ -46,14 +46,14 @@ class HostRepliesTest {
         assertThat(GroupLocations.readRequest(new ByteReader(HEX.parseHex(REQUEST))))
                 .isEqualTo(names);
 
-        GroupRow row = new GroupRow(
+        CatalogueGroupRecord row = new CatalogueGroupRecord(
                 5,
                 "c/1",
-                new GroupTraits("t", "store", true),
+                new ImmutableGroupProperties("t", "store", true),
                 77,
                 List.of(2L),
                 0,
-                List.of(new ReplicaRow(2, 9, false)));
+                List.of(new CatalogueReplicaRecord(2, 9, false)));
         GroupLocations locations = new GroupLocations(List.of(new GroupLocations.Location(row, 2, 4)), true);
         assertThat(HEX.formatHex(locations.encode())).isEqualTo(LOCATIONS);
         assertThat(GroupLocations.decode(HEX.parseHex(LOCATIONS + "ff"))).isEqualTo(locations);
@@ -99,12 +99,12 @@ class HostRepliesTest {
 
     @Test
     void aRelayedReply() {
-        assertThat(HEX.formatHex(new TaskCodec.Relayed(1L << 32 | 3, new byte[] {1}).encode()))
+        assertThat(HEX.formatHex(new LeaderTaskCodec.Relayed(1L << 32 | 3, new byte[] {1}).encode()))
                 .isEqualTo(RELAYED);
-        TaskCodec.Relayed read = TaskCodec.Relayed.decode(HEX.parseHex(RELAYED));
+        LeaderTaskCodec.Relayed read = LeaderTaskCodec.Relayed.decode(HEX.parseHex(RELAYED));
         assertThat(read.leader()).isEqualTo(1L << 32 | 3);
         assertThat(read.reply()).containsExactly(1);
-        assertThat(TaskCodec.Relayed.decode(HEX.parseHex("01000000010000000301")))
+        assertThat(LeaderTaskCodec.Relayed.decode(HEX.parseHex("01000000010000000301")))
                 .isNull();
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.member.GroupEngine;
 
 /** Opens the API's package-private parts to the tests of internal packages. */
@@ -12,7 +12,7 @@ public final class Internals {
         return raft.engine();
     }
 
-    public static <C, R> ClientSession<C, R> session(CommandSender<C, R> commands, SessionWindow window) {
+    public static <C, R> ClientSession<C, R> session(CommandSender<C, R> commands, SessionSequenceWindow window) {
         return new ClientSession<>(commands, window);
     }
 }

@@ -6,9 +6,9 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.membership.JoinTicket;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.AppliedEntryHashChain;
 import dev.coracle.internal.state.ClientSessionTable;
@@ -124,15 +124,15 @@ class MutatedEncodingsTest {
         ByteWriter ticket = new ByteWriter();
         new JoinTicket(0x77, 3, 1, peers(), "store").write(ticket);
         mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> JoinTicket.read(new ByteReader(bytes)));
-        mutate(mutations, TaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")), ROUNDS, bytes -> {
-            Failure failure = TaskCodec.readFailure(new ByteReader(bytes));
+        mutate(mutations, LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")), ROUNDS, bytes -> {
+            Failure failure = LeaderTaskCodec.readFailure(new ByteReader(bytes));
             return failure == null ? "a result" : failure;
         });
         mutate(
                 mutations,
                 new ByteWriter().bool(true).int64(5_000).toByteArray(),
                 ROUNDS,
-                bytes -> TaskCodec.Head.read(new ByteReader(bytes)));
+                bytes -> LeaderTaskCodec.Head.read(new ByteReader(bytes)));
     }
 
     /** Its checksum keeps most out; the second half has a right one over damaged lines. */
@@ -141,29 +141,29 @@ class MutatedEncodingsTest {
     void theClusterFile(@TempDir Path directory) throws Exception {
         SortedMap<Long, Long> confirmed = MemberIds.byId();
         confirmed.put(2L, 22L);
-        ClusterFile sound = new ClusterFile(
+        ClusterIdentityFile sound = new ClusterIdentityFile(
                 Dialect.NATIVE,
                 0x77,
                 "name",
                 1,
                 11,
-                ClusterFile.State.MEMBER,
+                ClusterIdentityFile.State.MEMBER,
                 "127.0.0.1:60061",
                 List.of(new Member(1, "127.0.0.1:60061", Member.Role.VOTER)),
                 peers(),
                 confirmed,
-                new ClusterFile.Past(new TreeSet<>(List.of(4L)), 5),
+                new ClusterIdentityFile.Past(new TreeSet<>(List.of(4L)), 5),
                 new CompatibilityVersion(3, 2),
                 "application:a.b=c",
-                new ClusterFile.Founding(3, 9));
+                new ClusterIdentityFile.Founding(3, 9));
         FileDisk disk = new FileDisk();
         sound.write(disk, directory);
-        Path file = directory.resolve(ClusterFile.NAME);
+        Path file = directory.resolve(ClusterIdentityFile.NAME);
         byte[] bytes = Files.readAllBytes(file);
         Mutations mutations = new Mutations("the cluster file", SEED);
         mutate(mutations, bytes, 1_000, damaged -> {
             Files.write(file, damaged);
-            return ClusterFile.read(disk, directory);
+            return ClusterIdentityFile.read(disk, directory);
         });
         String text = new String(bytes, StandardCharsets.UTF_8);
         byte[] body = Arrays.copyOf(bytes, text.lastIndexOf("crc32c="));
@@ -173,7 +173,7 @@ class MutatedEncodingsTest {
             CRC32C checksum = new CRC32C();
             checksum.update(lines.getBytes(StandardCharsets.UTF_8));
             Files.writeString(file, lines + "crc32c=" + Long.toHexString(checksum.getValue()) + "\n");
-            return ClusterFile.read(disk, directory);
+            return ClusterIdentityFile.read(disk, directory);
         });
     }
 }

@@ -131,12 +131,12 @@ record Rules(String root) {
      */
     ArchRule nothingThatIsSimulatedTakesTimeChanceOrThreads() {
         List<String> outside = List.of(
-                root + ".internal.world.RealClock",
-                root + ".internal.world.RealThreads",
-                root + ".internal.world.RealWorker",
+                root + ".internal.world.SystemClockSource",
+                root + ".internal.world.PlatformThreadWorkerFactory",
+                root + ".internal.world.DedicatedThreadWorker",
                 root + ".internal.future.RequestPromise",
                 root + ".internal.world.CallbackPool",
-                root + ".internal.application.InitialStateRegistry",
+                root + ".internal.application.InitialSnapshotRegistry",
                 root + ".testkit.internal.base.Coroutine");
         Stream<Forbidden> threads = Stream.of(
                         Forbidden.members(
@@ -221,7 +221,7 @@ record Rules(String root) {
         String node = root + ".node.RaftNode";
         return noClasses()
                 .that()
-                .doNotHaveFullyQualifiedName(root + ".internal.member.NodeRunner")
+                .doNotHaveFullyQualifiedName(root + ".internal.member.RaftNodeRunner")
                 .and()
                 .doNotHaveFullyQualifiedName(root + ".sim.SimCluster")
                 .and()

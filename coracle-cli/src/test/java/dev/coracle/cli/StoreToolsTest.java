@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import dev.coracle.Raft;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.store.Compare;
 import dev.coracle.store.Op;
@@ -82,7 +82,7 @@ class StoreToolsTest {
         assertThat(run(0, "describe", "metadata", "--json", directory.toString()))
                 .contains("\"kind\":\"store\"", "\"state\":\"revision ");
         assertDescribed();
-        ClusterFile.read(new FileDisk(), directory).withKind("").write(new FileDisk(), directory);
+        ClusterIdentityFile.read(new FileDisk(), directory).withKind("").write(new FileDisk(), directory);
         assertThat(run(0, "describe", "metadata", directory.toString())).doesNotContain("Runs");
         assertDescribed();
     }

@@ -5,7 +5,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -38,7 +38,7 @@ public interface Entities<S> {
     static <S> Entities<S> of(RaftHost host, EntityType<S> type) {
         return new EntityClient<>(
                 EntitySchema.of(type),
-                EntityShardRouter.to(host.shards(type.name(), ShardGroupTypes.ofClient(type.name()))),
+                EntityShardRouter.to(host.shards(type.name(), ShardGroupTypeFactory.ofClient(type.name()))),
                 null);
     }
 
@@ -49,7 +49,7 @@ public interface Entities<S> {
     static <S> Entities<S> of(HostClient client, EntityType<S> type) {
         return new EntityClient<>(
                 EntitySchema.of(type),
-                EntityShardRouter.to(client.shards(type.name(), ShardGroupTypes.ofClient(type.name()))),
+                EntityShardRouter.to(client.shards(type.name(), ShardGroupTypeFactory.ofClient(type.name()))),
                 null);
     }
 
@@ -62,7 +62,7 @@ public interface Entities<S> {
     static <S> Entities<S> ofCopy(HostClient client, EntityType<S> type, String group) {
         return new EntityClient<>(
                 EntitySchema.of(type),
-                EntityShardRouter.toOne(client.client(group, ShardGroupTypes.ofClient(type.name()))::call),
+                EntityShardRouter.toOne(client.client(group, ShardGroupTypeFactory.ofClient(type.name()))::call),
                 null);
     }
 

@@ -4,7 +4,7 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,7 +22,7 @@ public interface EntityAdmin {
 
     /** Returns the administrative client for an entity type that was added to the given host. */
     static EntityAdmin of(RaftHost host, String type) {
-        return new EntityAdminClient(EntityShardRouter.to(host.shards(type, ShardGroupTypes.ofClient(type))));
+        return new EntityAdminClient(EntityShardRouter.to(host.shards(type, ShardGroupTypeFactory.ofClient(type))));
     }
 
     /**
@@ -30,7 +30,7 @@ public interface EntityAdmin {
      * it looks up the type's shards, and throws the same exceptions as {@link HostClient#shards}.
      */
     static EntityAdmin of(HostClient client, String type) {
-        return new EntityAdminClient(EntityShardRouter.to(client.shards(type, ShardGroupTypes.ofClient(type))));
+        return new EntityAdminClient(EntityShardRouter.to(client.shards(type, ShardGroupTypeFactory.ofClient(type))));
     }
 
     /**
@@ -39,7 +39,7 @@ public interface EntityAdmin {
      */
     static EntityAdmin ofCopy(HostClient client, String type, String group) {
         return new EntityAdminClient(
-                EntityShardRouter.toOne(client.client(group, ShardGroupTypes.ofClient(type))::call));
+                EntityShardRouter.toOne(client.client(group, ShardGroupTypeFactory.ofClient(type))::call));
     }
 
     /**

@@ -3,7 +3,7 @@ package dev.coracle.entities;
 import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.time.Duration;
 
 /**
@@ -75,6 +75,6 @@ public interface EntityType<S> {
      * settings, such as {@link GroupType#acceptCodecShape}, and then register the shards yourself under {@link #name}.
      */
     default GroupType<?, ?, ?> groupType() {
-        return ShardGroupTypes.onDisk(this);
+        return ShardGroupTypeFactory.onDisk(this);
     }
 }

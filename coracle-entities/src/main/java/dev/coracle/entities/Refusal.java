@@ -1,7 +1,7 @@
 package dev.coracle.entities;
 
 import dev.coracle.RaftException;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -51,7 +51,7 @@ public final class Refusal extends RuntimeException {
      */
     public Refusal(String code, String message) {
         super(Objects.requireNonNull(message, "message"), null, false, false);
-        this.code = EntityStrings.name("code", code);
+        this.code = EntityStringValidator.name("code", code);
     }
 
     /**

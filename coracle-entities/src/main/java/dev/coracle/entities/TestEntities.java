@@ -4,7 +4,7 @@ import dev.coracle.RaftException;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
-import dev.coracle.entities.internal.local.LocalShards;
+import dev.coracle.entities.internal.local.InProcessTestShards;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class TestEntities {
-    private final LocalShards shards;
+    private final InProcessTestShards shards;
 
-    private TestEntities(LocalShards shards) {
+    private TestEntities(InProcessTestShards shards) {
         this.shards = shards;
     }
 
@@ -46,7 +46,7 @@ public final class TestEntities {
      * other type are returned to their sender as {@link Refusal#UNDELIVERED}.
      */
     public static TestEntities at(Instant now, EntityType<?>... types) {
-        return new TestEntities(new LocalShards(now, List.of(types)));
+        return new TestEntities(new InProcessTestShards(now, List.of(types)));
     }
 
     /**

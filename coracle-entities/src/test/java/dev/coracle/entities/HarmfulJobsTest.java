@@ -20,7 +20,7 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
-import dev.coracle.entities.internal.local.LocalTurn;
+import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.io.ByteArrayInputStream;
@@ -47,7 +47,7 @@ class HarmfulJobsTest {
     private List<InMemoryShard> shards = newShards();
     private InMemoryShard first = shards.get(0);
     private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
-    private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
+    private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
 
     /** The seconds in which the process has crashed. */
     private final List<Integer> ends = new ArrayList<>();
@@ -83,7 +83,7 @@ class HarmfulJobsTest {
     }
 
     private boolean step(InMemoryShard shard) {
-        Batch batch = (Batch) shard.decide(new LocalTurn(calls, START.plusSeconds(second), 0) {
+        Batch batch = (Batch) shard.decide(new TestShardBatchContext(calls, START.plusSeconds(second), 0) {
                     @Override
                     public long term() {
                         return ends.size() + 1;
@@ -132,7 +132,7 @@ class HarmfulJobsTest {
     }
 
     private Answer send(InMemoryShard shard, Input request) {
-        var call = new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
+        var call = new TestShardBatchContext.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
         calls.add(call);
         step(shard);
         return call.outcome().orElseThrow();

@@ -23,10 +23,10 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.format.WorkId;
-import dev.coracle.entities.internal.local.LocalTurn;
+import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
 
 /** Drives one shard batch by batch. */
 class ShardTest {
-    private final Queue<LocalTurn.LocalCall> calls = new ArrayDeque<>();
+    private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
     private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
     private final List<Batch> batches = new ArrayList<>();
     private InMemoryShard shard = new InMemoryShard(TYPE, "accounts/0");
@@ -60,13 +60,13 @@ class ShardTest {
         return EntitySchema.of(TYPE).requests().encode(request);
     }
 
-    private LocalTurn.LocalCall queue(Input request) {
-        var call = new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.SINGLE);
+    private TestShardBatchContext.LocalCall queue(Input request) {
+        var call = new TestShardBatchContext.LocalCall(request, DecidingStateMachine.Mode.SINGLE);
         calls.add(call);
         return call;
     }
 
-    private LocalTurn.LocalCall call(Command<Account, ?> command) {
+    private TestShardBatchContext.LocalCall call(Command<Account, ?> command) {
         return queue(new Input.Call("ann", bytes(command), 0, null));
     }
 
@@ -75,7 +75,7 @@ class ShardTest {
     }
 
     private Batch decide() {
-        return (Batch) shard.decide(new LocalTurn(calls, now, 0)).orElse(null);
+        return (Batch) shard.decide(new TestShardBatchContext(calls, now, 0)).orElse(null);
     }
 
     private void settle() {
@@ -203,7 +203,7 @@ class ShardTest {
                         0,
                         ShardMetadata.NONE.progress(),
                         List.of(new Batch.Write(
-                                RowKeys.state("ann"), RowValues.STATE.encode(new RowValues.State(1, later)))),
+                                RowKeys.state("ann"), RowValueFormats.STATE.encode(new RowValueFormats.State(1, later)))),
                         List.of(),
                         List.of()),
                 log);
@@ -250,7 +250,7 @@ class ShardTest {
         if (request instanceof Input.Ask || request instanceof Input.Find || request instanceof Input.ListStates) {
             return shard.query(request);
         }
-        var call = new LocalTurn.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
+        var call = new TestShardBatchContext.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
         if (request instanceof Letter) {
             shard.apply(request, log);
         } else {

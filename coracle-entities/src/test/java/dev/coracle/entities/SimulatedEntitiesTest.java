@@ -18,7 +18,7 @@ import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.shard.InMemoryShard;
-import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.HostFaults;
 import dev.coracle.testkit.SimulatedHosts;
@@ -43,7 +43,7 @@ class SimulatedEntitiesTest {
     private static final EntityType<Account> NONE = EntityType.of("none", Account.class, Account.Op.class);
     private SimulatedHosts hosts;
     private GroupType<Input, Answer, ShardStateMachine> type =
-            ShardGroupTypes.of(TYPE, group -> new InMemoryShard(TYPE, group));
+            ShardGroupTypeFactory.of(TYPE, group -> new InMemoryShard(TYPE, group));
     private final List<Integer> hung = new ArrayList<>();
 
     private void start(long seed, int shards) {
@@ -51,7 +51,7 @@ class SimulatedEntitiesTest {
         hosts = new SimulatedHosts(
                         seed,
                         3,
-                        builder -> builder.type(ShardGroupTypes.of(NONE, group -> new InMemoryShard(NONE, group)))
+                        builder -> builder.type(ShardGroupTypeFactory.of(NONE, group -> new InMemoryShard(NONE, group)))
                                 .publisher(BOOKED, Publisher.blocking(events -> {})))
                 .shards("accounts", type, shards, Input.CODEC, Answer.CODEC);
         IntStream.range(0, 3).forEach(hosts::start);

@@ -1,7 +1,7 @@
 package dev.coracle.store;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.store.internal.model.StoreRequestValidator;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +24,7 @@ public sealed interface Op {
 
     /** Returns an operation that sets a key to a value, without a lease. Both strings are encoded as UTF-8. */
     static Put put(String key, String value) {
-        return put(KeyNames.utf8("key", key), KeyNames.utf8("value", value));
+        return put(StructureKeyNaming.utf8("key", key), StructureKeyNaming.utf8("value", value));
     }
 
     /** Returns an operation that deletes all keys in a span. */

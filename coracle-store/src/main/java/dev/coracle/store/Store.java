@@ -15,13 +15,13 @@ import dev.coracle.store.internal.client.RemoteStoreConnection;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.TracedCall;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.facade.ProcessNames;
+import dev.coracle.store.internal.facade.DefaultProcessNameProvider;
 import dev.coracle.store.internal.member.HostedStoreConnection;
-import dev.coracle.store.internal.member.StoreMember;
-import dev.coracle.store.internal.member.StoreService;
+import dev.coracle.store.internal.member.RunningStoreMember;
+import dev.coracle.store.internal.member.HostedStoreService;
 import dev.coracle.store.internal.member.StoreStateMachine;
-import dev.coracle.store.internal.model.KeyNames;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
@@ -57,13 +57,13 @@ public interface Store extends AutoCloseable {
      * The name of the Raft group that runs the store on a cluster of hosts. Pass it to {@code RaftHostBuilder.group}
      * together with {@link #TYPE}; see {@link Builder#on}.
      */
-    String GROUP = StoreService.GROUP;
+    String GROUP = HostedStoreService.GROUP;
 
     /**
      * The type of the Raft group that runs the store on a cluster of hosts. Pass it to {@code RaftHostBuilder.group}
      * together with {@link #GROUP}. Only its snapshot settings and listeners may be customized.
      */
-    GroupType<?, ?, ?> TYPE = StoreService.TYPE;
+    GroupType<?, ?, ?> TYPE = HostedStoreService.TYPE;
 
     /**
      * A builder for a {@link Store}. It holds the settings of the store itself; those of the underlying member or
@@ -101,7 +101,7 @@ public interface Store extends AutoCloseable {
          * {@link #world}.
          */
         public Builder processName(String value) {
-            KeyNames.utf8("processName", value);
+            StructureKeyNaming.utf8("processName", value);
             if (value.isEmpty() || value.length() > 200) {
                 throw new IllegalArgumentException(
                         "processName: " + value.length() + " characters, must be from 1 to 200");
@@ -137,7 +137,7 @@ public interface Store extends AutoCloseable {
         public Store start(Consumer<RaftBuilder<?, ?, ?>> member) throws StartException, StorageException {
             World actual = world == null ? World.real() : world;
             StoreStateMachine machine = new StoreStateMachine(actual.clock());
-            RaftBuilder<Request, Reply, StoreStateMachine> builder =
+            RaftBuilder<Request, StoreResponse, StoreStateMachine> builder =
                     Raft.builder(machine, Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             member.accept(builder);
             machine.configure(builder);
@@ -145,9 +145,9 @@ public interface Store extends AutoCloseable {
             if (observer != null) {
                 builder.requestObserver(TracedCall.REQUESTS);
             }
-            World own = StoreMember.reserved(actual);
+            World own = RunningStoreMember.reserved(actual);
             return open(
-                    new StoreMember(builder.start(own), machine, own),
+                    new RunningStoreMember(builder.start(own), machine, own),
                     observer,
                     actual,
                     () -> CompletableFuture.completedFuture(true));
@@ -179,7 +179,7 @@ public interface Store extends AutoCloseable {
          */
         public Store connect(Consumer<RaftClient.Builder<?, ?>> client) {
             World actual = world == null ? World.real() : world;
-            RaftClient.Builder<Request, Reply> builder =
+            RaftClient.Builder<Request, StoreResponse> builder =
                     RaftClient.builder(Wire.REQUESTS, Wire.REPLIES).requestTimeout(requestTimeout);
             client.accept(builder);
             if (!builder.requestTimeout().equals(requestTimeout)) {
@@ -191,7 +191,7 @@ public interface Store extends AutoCloseable {
                 builder.requestObserver(TracedCall.REQUESTS);
             }
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
-            RaftClient<Request, Reply> opened = builder.open(StoreMember.reserved(actual));
+            RaftClient<Request, StoreResponse> opened = builder.open(RunningStoreMember.reserved(actual));
             return open(new RemoteStoreConnection(opened), observer, actual, opened::checkAdministrator);
         }
 
@@ -201,7 +201,7 @@ public interface Store extends AutoCloseable {
                 World actual,
                 Supplier<CompletableFuture<?>> roleCheck) {
             String name = Objects.requireNonNullElseGet(
-                    processName, () -> world == null ? ProcessNames.ofThisProcess() : ProcessNames.UNNAMED);
+                    processName, () -> world == null ? DefaultProcessNameProvider.ofThisProcess() : DefaultProcessNameProvider.UNNAMED);
             return new DefaultStore(cluster, actual, leaseTtl, requestTimeout, name, roleCheck, observer);
         }
     }
@@ -276,7 +276,7 @@ public interface Store extends AutoCloseable {
     }
 
     private String requirePlain(String name) {
-        if (!KeyNames.escape(name).equals(name)) {
+        if (!StructureKeyNaming.escape(name).equals(name)) {
             throw new UnsupportedOperationException("name: " + name + " has a %, / or :, which "
                     + getClass().getName() + " would escape; it must implement lockAt and electionAt");
         }

@@ -2,7 +2,7 @@ package dev.coracle.store;
 
 import dev.coracle.Inspector;
 import dev.coracle.store.internal.wire.RequestFormatter;
-import dev.coracle.store.internal.wire.SnapshotFormat;
+import dev.coracle.store.internal.wire.StoreSnapshotFormat;
 import dev.coracle.store.internal.wire.Wire;
 
 /** Provides the {@link Inspector} with which the {@code describe} command prints a store's data directory. */
@@ -11,6 +11,6 @@ public final class StoreInspector {
 
     /** Returns an inspector that prints a store's commands as text and summarizes its latest snapshot. */
     public static Inspector<?> create() {
-        return new Inspector<>(Wire.REQUESTS, RequestFormatter::of).withSnapshots(SnapshotFormat::summarize);
+        return new Inspector<>(Wire.REQUESTS, RequestFormatter::of).withSnapshots(StoreSnapshotFormat::summarize);
     }
 }

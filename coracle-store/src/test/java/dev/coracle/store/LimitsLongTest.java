@@ -8,7 +8,7 @@ import dev.coracle.Codec;
 import dev.coracle.RaftException;
 import dev.coracle.store.internal.client.LongPollSender;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -217,7 +217,7 @@ class LimitsLongTest {
         runAll(count, i -> Op.put(i + "/holder", ""));
         long[] created = runAll(count, i -> Op.put(i + "/waiter", ""));
         LongPollSender polls = ((DefaultStore) store).requests().polls();
-        List<CompletableFuture<Reply>> turns = IntStream.range(0, count)
+        List<CompletableFuture<StoreResponse>> turns = IntStream.range(0, count)
                 .mapToObj(i -> awaitTurn(
                         polls,
                         new Request.AwaitTurn(
@@ -225,15 +225,15 @@ class LimitsLongTest {
                 .toList();
 
         keys.delete(Op.delete(Span.of((count - 1) + "/holder"))).join();
-        assertThat(turns.get(count - 1).join()).isEqualTo(Reply.Turn.FIRST);
+        assertThat(turns.get(count - 1).join()).isEqualTo(StoreResponse.Turn.FIRST);
         assertThat(turns.stream().filter(CompletableFuture::isDone)).hasSize(1);
         runAll(count, i -> Op.delete(Span.of(i + "/holder")));
-        assertThat(turns.stream().map(CompletableFuture::join).distinct()).containsExactly(Reply.Turn.FIRST);
+        assertThat(turns.stream().map(CompletableFuture::join).distinct()).containsExactly(StoreResponse.Turn.FIRST);
     }
 
-    private static CompletableFuture<Reply> awaitTurn(LongPollSender polls, Request.AwaitTurn question) {
+    private static CompletableFuture<StoreResponse> awaitTurn(LongPollSender polls, Request.AwaitTurn question) {
         return polls.poll(question)
-                .thenCompose(turn -> turn == Reply.Turn.WAITING
+                .thenCompose(turn -> turn == StoreResponse.Turn.WAITING
                         ? awaitTurn(polls, question)
                         : CompletableFuture.completedFuture(turn));
     }

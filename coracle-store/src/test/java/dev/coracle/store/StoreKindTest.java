@@ -10,7 +10,7 @@ import dev.coracle.RaftClient;
 import dev.coracle.RaftException;
 import dev.coracle.StartException;
 import dev.coracle.ValueStateMachine;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,7 +83,7 @@ class StoreKindTest {
                 store.member().orElseThrow().snapshot().join();
             }
         }
-        ClusterFile.read(DISK, directory).withKind("").write(DISK, directory);
+        ClusterIdentityFile.read(DISK, directory).withKind("").write(DISK, directory);
         if (!hasSnapshot) {
             try (var mistaken = application()
                     .segmentBytes(64 << 10)
@@ -91,15 +91,15 @@ class StoreKindTest {
                     .start()) {
                 assertThat(mistaken.read(ValueStateMachine::value).join()).isPositive();
             }
-            assertThat(ClusterFile.read(DISK, directory).kind()).isEmpty();
+            assertThat(ClusterIdentityFile.read(DISK, directory).kind()).isEmpty();
         }
 
         try (Store store = start(directory)) {
             assertThat(store.counter("visits").get()).isEqualTo(2);
-            while (ClusterFile.read(DISK, directory).kind().isEmpty()) {
+            while (ClusterIdentityFile.read(DISK, directory).kind().isEmpty()) {
                 assertThat(Thread.interrupted()).isFalse();
             }
         }
-        assertThat(ClusterFile.read(DISK, directory).kind()).isEqualTo("store");
+        assertThat(ClusterIdentityFile.read(DISK, directory).kind()).isEqualTo("store");
     }
 }

@@ -6,7 +6,7 @@ import dev.coracle.RaftException;
 import dev.coracle.World;
 import dev.coracle.store.internal.client.LongPollKind;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.model.Keyspace;
 import dev.coracle.testsupport.Await;
 import java.time.Duration;
@@ -83,7 +83,7 @@ class WaitingTest {
 
     /** Without those in which processes describe themselves. It asks no question, since these are counted. */
     private long keys() {
-        Keyspace keys = ((StoreMember) ((DefaultStore) member).cluster())
+        Keyspace keys = ((RunningStoreMember) ((DefaultStore) member).cluster())
                 .machine()
                 .state()
                 .keys();

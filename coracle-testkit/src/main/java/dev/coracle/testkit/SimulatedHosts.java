@@ -6,7 +6,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
-import dev.coracle.store.internal.member.StoreService;
+import dev.coracle.store.internal.member.HostedStoreService;
 import dev.coracle.store.internal.wire.Wire;
 import dev.coracle.testkit.internal.cluster.HostCluster;
 import dev.coracle.testkit.internal.world.Processes;
@@ -73,7 +73,7 @@ public final class SimulatedHosts implements AutoCloseable {
      * Declares the store's group on all hosts that start from now on, so that {@link #openStore} can open the store.
      */
     public SimulatedHosts store() {
-        return group(Store.GROUP, StoreService.TYPE, Wire.REQUESTS, Wire.REPLIES);
+        return group(Store.GROUP, HostedStoreService.TYPE, Wire.REQUESTS, Wire.REPLIES);
     }
 
     /**

@@ -291,12 +291,12 @@ class ReferenceTest {
     @CsvSource(delimiter = '|', textBlock = """
             one request                     | store.internal.wire.Wire                     | MAX_REQUEST_BYTES
             one key                         | store.internal.model.StoreRequestValidator              | MAX_KEY_BYTES
-            the name of a lock              | store.internal.model.KeyNames                   | MAX_NAME_CHARS
+            the name of a lock              | store.internal.model.StructureKeyNaming                   | MAX_NAME_CHARS
             operations in a list            | store.internal.model.StoreRequestValidator              | MAX_OPERATIONS
             a result that is not            | store.internal.model.ReadEvaluator                  | MAX_RESULT_BYTES
             pending requests of one process | store.internal.client.PendingRequestQuota                  | MAX_REQUESTS
             range reads                     | store.internal.member.QueryWorker                   | MAX_QUEUED
-            listeners of one process        | store.internal.client.ListenerExecutor       | MAX_THREADS
+            listeners of one process        | store.internal.client.WatchListenerExecutor       | MAX_THREADS
             nesting depth of records        | internal.records.ValueWriter                 | MAX_DEPTH
             commands of one                 | internal.state.ClientSessionTable                      | WINDOW
             sessions                        | internal.state.ClientSessionTable                      | MAX_SESSIONS
@@ -304,13 +304,13 @@ class ReferenceTest {
             one result that a session keeps | internal.state.ClientSessionTable                      | MAX_RESULT_BYTES
             open requests of clients        | transport.grpc.internal.local.GrpcSettings   | DEFAULT_MAX_CALLS
             spare threads                   | internal.world.CallbackPool                  | MAX_SPARE_THREADS
-            an entity key                   | entities.internal.format.EntityStrings               | MAX_KEY_BYTES
+            an entity key                   | entities.internal.format.EntityStringValidator               | MAX_KEY_BYTES
             what one command writes         | entities.internal.format.Batch               | MAX_COMMAND_BYTES
             a call or a query               | entities.internal.format.Batch               | MAX_BYTES
             a result, or a range            | entities.internal.rule.EntityHandlerRunner            | MAX_READ_BYTES
             a message with its compensating | entities.internal.format.Letter              | MAX_BYTES
             entries of a page               | entities.Page                                | MAX_LIMIT
-            the message of a refusal        | entities.internal.format.EntityStrings               | MAX_REASON_CHARS
+            the message of a refusal        | entities.internal.format.EntityStringValidator               | MAX_REASON_CHARS
             backups that one member sends   | internal.backup.BackupSender                 | MAX_SESSIONS
             """)
     void aLimitIsThatOfTheCode(String what, String type, String name) throws Exception {

@@ -9,7 +9,7 @@ import dev.coracle.StartException;
 import dev.coracle.World;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.shard.InMemoryShard;
-import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.node.StorageException;
 import dev.coracle.testkit.internal.base.MemberFiles;
 import dev.coracle.testkit.internal.world.Processes;
@@ -70,7 +70,7 @@ class HealthySimulationTest {
         public void start(int host, Shop shop) {
             SimProcess process = processes.boot(processes.host(host));
             PoisonJobCoordinator coordinator = new PoisonJobCoordinator();
-            var wallets = ShardGroupTypes.of(WALLETS, group -> new InMemoryShard(WALLETS, group, coordinator));
+            var wallets = ShardGroupTypeFactory.of(WALLETS, group -> new InMemoryShard(WALLETS, group, coordinator));
             process.start(() -> {
                 try {
                     hosts[host] = shop.builder(wallets)

@@ -14,7 +14,7 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
-import dev.coracle.entities.internal.shard.ShardGroupTypes;
+import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.internal.operations.Business;
 import dev.coracle.testkit.internal.operations.Release;
@@ -106,7 +106,7 @@ public final class EntityBank implements Business {
                 release, fee, isTight ? 5 : 2, (int) site.tick().toMillis(), chance, audit, life, new AtomicLong());
         for (EntityType<Account> type : List.of(Account.TYPE.keepKeys(keyTime), Account.CARDS.keepKeys(keyTime))) {
             PoisonJobCoordinator neighbours = new PoisonJobCoordinator();
-            var groups = ShardGroupTypes.of(
+            var groups = ShardGroupTypeFactory.of(
                             type, group -> new Witness(shards.create(type, group, neighbours), audit, rules).machine())
                     .snapshotEntries(snapshotEntries)
                     .catchUpEntries(10);
@@ -117,7 +117,7 @@ public final class EntityBank implements Business {
                 host.type(groups);
             }
         }
-        host.type(ShardGroupTypes.of(
+        host.type(ShardGroupTypeFactory.of(
                         Account.NOWHERE, group -> shards.create(Account.NOWHERE, group, new PoisonJobCoordinator())))
                 .publisher(Account.BOOKED, Publisher.blocking(this::publish));
     }

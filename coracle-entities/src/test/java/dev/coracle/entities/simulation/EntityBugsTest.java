@@ -30,7 +30,7 @@ class EntityBugsTest {
             bug(
                     "a descending range misses the changes of its command",
                     Promise.LINEARIZABLE,
-                    "rows/RowOverlay",
+                    "rows/UncommittedRowOverlay",
                     "descending ? -1 : 1",
                     "1"),
             bug("a request key is ignored", Promise.ONCE, "leader/EntityCallRunner", "kept != null", "false"),
@@ -62,13 +62,13 @@ class EntityBugsTest {
             bug(
                     "a message overtakes a parked one",
                     Promise.MESSAGES,
-                    "leader/JobRunner",
+                    "leader/TimerAndMessageRunner",
                     "batch.lines.exists(job.key())",
                     "false"),
             bug(
                     "a refund is sent twice",
                     Promise.MESSAGES,
-                    "leader/JobRunner",
+                    "leader/TimerAndMessageRunner",
                     "refund.ifPresent(batch.outgoing::add);",
                     "refund.ifPresent(batch.outgoing::add); refund.ifPresent(batch.outgoing::add);"),
             bug(
@@ -98,7 +98,7 @@ class EntityBugsTest {
             bug(
                     "the messages in a ring of full shards wait for room in their inboxes",
                     Promise.PROGRESS,
-                    "leader/EffectCapacity",
+                    "leader/OutboxCapacityChecker",
                     "isMessage ||",
                     ""),
             bug(

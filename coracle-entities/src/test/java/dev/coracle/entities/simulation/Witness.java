@@ -6,12 +6,12 @@ import dev.coracle.World;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
@@ -164,7 +164,7 @@ final class Witness implements InvocationHandler {
                     life);
             return next.map(batch -> lastBatch != null && rules.random().nextInt(50) == 0 ? lastBatch : batch);
         } catch (RuntimeException | StackOverflowError e) {
-            audit.require(false, Promise.ATOMIC, "%s stops: %s", life, EntityStrings.describe(e));
+            audit.require(false, Promise.ATOMIC, "%s stops: %s", life, EntityStringValidator.describe(e));
             throw e;
         } finally {
             Rules.CURRENT.remove();
@@ -202,8 +202,8 @@ final class Witness implements InvocationHandler {
             case RowKeys.STATE, RowKeys.KEPT -> true;
             case RowKeys.CHORES -> value[0] == RowKeys.KEPT;
             case RowKeys.OWNED -> {
-                RowValues.State owner =
-                        ShardAccess.rowsOf(shard).get(RowKeys.state(RowKeys.entityOf(key)), RowValues.STATE);
+                RowValueFormats.State owner =
+                        ShardAccess.rowsOf(shard).get(RowKeys.state(RowKeys.entityOf(key)), RowValueFormats.STATE);
                 yield owner != null && owner.incarnation() == RowKeys.numberOf(key) && !RowKeys.isTimer(key);
             }
             default ->

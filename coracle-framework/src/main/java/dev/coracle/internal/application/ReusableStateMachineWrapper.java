@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReusableStateMachineWrapper<C, R extends @Nullable Object> implements StateMachine<C, R> {
     private final StateMachine<C, R> machine;
     private final StateMachine<C, R> delegate;
-    private final InitialMachineState initial;
+    private final InitialStateMachineSnapshot initial;
 
     /**
      * Whether the state machine is disk-based. Such a state machine is reset whenever it is opened, so this wrapper
@@ -47,11 +47,11 @@ public final class ReusableStateMachineWrapper<C, R extends @Nullable Object> im
     public ReusableStateMachineWrapper(StateMachine<C, R> machine, StateMachine<C, R> delegate) {
         this.machine = machine;
         this.delegate = delegate;
-        this.initial = InitialStateRegistry.ofProcess().of(machine);
+        this.initial = InitialSnapshotRegistry.ofProcess().of(machine);
         this.onDisk = machine instanceof DiskStateMachine || delegate instanceof DiskStateMachine;
     }
 
-    /** Acquires the state machine for this member before the applier starts. See {@link InitialMachineState#begin}. */
+    /** Acquires the state machine for this member before the applier starts. See {@link InitialStateMachineSnapshot#begin}. */
     public void begin(boolean hasSnapshot) throws StartException {
         if (onDisk) {
             initial.beginAlone();

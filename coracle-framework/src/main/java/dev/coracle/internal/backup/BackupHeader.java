@@ -1,7 +1,7 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.internal.base.ClusterKinds;
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -32,7 +32,7 @@ public record BackupHeader(
         String kind) {
     public static BackupHeader of(
             long timeMillis,
-            GroupIdentity member,
+            GroupMemberIdentity member,
             String address,
             SnapshotMetadata snapshot,
             long dataBytes,
@@ -104,7 +104,7 @@ public record BackupHeader(
                 snapshot,
                 in.int64("dataBytes"),
                 in.int64("last"),
-                ClusterKinds.NONE);
+                ClusterKindMatcher.NONE);
         in.end("head");
         ByteReader.require(head.dataBytes >= 0, "dataBytes", head.dataBytes + " must not be less than 0");
         ByteReader.require(

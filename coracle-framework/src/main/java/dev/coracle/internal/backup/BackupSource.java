@@ -2,7 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
@@ -35,7 +35,7 @@ public final class BackupSource implements AutoCloseable {
 
     private final SnapshotTaker snapshots;
     private final Opener opener;
-    private final GroupIdentity identity;
+    private final GroupMemberIdentity identity;
     private final Supplier<String> address;
     private final Clock clock;
     private final World.Worker worker;
@@ -51,7 +51,7 @@ public final class BackupSource implements AutoCloseable {
     public BackupSource(
             SnapshotTaker snapshots,
             Opener opener,
-            GroupIdentity identity,
+            GroupMemberIdentity identity,
             Supplier<String> address,
             Clock clock,
             World.Worker worker) {

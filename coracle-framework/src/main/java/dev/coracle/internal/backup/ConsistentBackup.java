@@ -2,7 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -55,11 +55,11 @@ public final class ConsistentBackup {
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
-    private final ConsistentBackupHosts hosts;
+    private final BackupHostGateway hosts;
     private final CatalogueState first;
-    private final GroupSelection selection;
-    private final ConsistentBackupParts parts;
-    private final Map<GroupRow, Integer> pauses = new HashMap<>();
+    private final BackupGroupFilter selection;
+    private final BackupPartTracker parts;
+    private final Map<CatalogueGroupRecord, Integer> pauses = new HashMap<>();
     private CatalogueState catalogue;
     private boolean holding;
 
@@ -70,12 +70,12 @@ public final class ConsistentBackup {
      * @param number distinguishes this backup from others on the same hosts
      */
     public ConsistentBackup(
-            ConsistentBackupHosts hosts, CatalogueState catalogue, GroupSelection selection, long number) {
+            BackupHostGateway hosts, CatalogueState catalogue, BackupGroupFilter selection, long number) {
         this.hosts = hosts;
         this.first = catalogue;
         this.catalogue = catalogue;
         this.selection = selection;
-        parts = new ConsistentBackupParts(hosts, number);
+        parts = new BackupPartTracker(hosts, number);
     }
 
     /**
@@ -129,7 +129,7 @@ public final class ConsistentBackup {
             HostBackupHeader head = selection.headOf(catalogue);
             int lastMissing = Integer.MAX_VALUE;
             for (int round = 0; round < MAX_ROUNDS; round++) {
-                List<GroupRow> missing = head.groups().stream()
+                List<CatalogueGroupRecord> missing = head.groups().stream()
                         .filter(group -> !parts.has(group))
                         .map(catalogue::require)
                         .toList();
@@ -172,7 +172,7 @@ public final class ConsistentBackup {
      * Takes a snapshot of each of the given groups. Returns false, after a backoff, if a group is not running and
      * another round is needed.
      */
-    private boolean maybeOpen(List<GroupRow> rows) throws IOException {
+    private boolean maybeOpen(List<CatalogueGroupRecord> rows) throws IOException {
         for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
             if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
                 // Continue if a catalogue change, such as a deleted group, explains the failure. If every deletion
@@ -181,7 +181,7 @@ public final class ConsistentBackup {
             }
             renewHold();
         }
-        GroupRow absent =
+        CatalogueGroupRecord absent =
                 rows.stream().filter(row -> !parts.has(row.name())).findFirst().orElse(null);
         if (absent == null || hosts.older() != null) {
             return true;

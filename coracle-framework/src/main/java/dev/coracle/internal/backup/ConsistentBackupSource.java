@@ -2,12 +2,12 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.leader.EffectAdmin;
+import dev.coracle.internal.effects.leader.EffectAdminRequestHandler;
 import dev.coracle.internal.effects.leader.EffectAdminTask;
-import dev.coracle.internal.effects.leader.RecipientResolver;
+import dev.coracle.internal.effects.leader.MessageRecipientSynchronizer;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.LogRetentionHolds;
@@ -31,11 +31,11 @@ public record ConsistentBackupSource(
         BackupSource snapshots,
         LogRetentionHolds holds,
         EffectState effects,
-        EffectAdmin control,
-        LeaderRoute route,
+        EffectAdminRequestHandler control,
+        LeaderRequestRouter route,
         RaftNodeHolder node,
         Log log,
-        RecipientResolver addresses,
+        MessageRecipientSynchronizer addresses,
         Supplier<CompatibilityVersion> required,
         Runnable releaseFiles) {
     /**

@@ -6,7 +6,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.node.StorageException;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -55,19 +55,19 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
                         + "\"; the name of a shard ends with its number, as in carts/0");
             }
         }
-        List<GroupRow> rows = catalogue.groups().values().stream()
+        List<CatalogueGroupRecord> rows = catalogue.groups().values().stream()
                 .filter(row -> wanted.contains(row.name()))
-                .sorted(Comparator.comparingLong(GroupRow::id))
+                .sorted(Comparator.comparingLong(CatalogueGroupRecord::id))
                 .toList();
         return new HostBackupHeader(
                 rows.stream()
                         .map(row -> declarationOf(row, catalogue))
                         .distinct()
                         .toList(),
-                rows.stream().map(GroupRow::name).toList());
+                rows.stream().map(CatalogueGroupRecord::name).toList());
     }
 
-    private static GroupDeclaration declarationOf(GroupRow row, CatalogueState catalogue) {
+    private static GroupDeclaration declarationOf(CatalogueGroupRecord row, CatalogueState catalogue) {
         String name = row.name().split("/", -1)[0];
         return new GroupDeclaration(name, catalogue.shards().getOrDefault(name, 0), row.traits(), 0);
     }

@@ -1,11 +1,11 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.directory.ConfigurationReplayer;
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
@@ -57,17 +57,17 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
      *
      * @throws StartException if the backup does not match the group's type
      */
-    public RestoredLog fill(
-            GroupBackupFormat.Reader reader, String group, GroupTraits traits, RestoredLog.Snapshots snapshots)
+    public RestoredLogSummary fill(
+            GroupBackupFormat.Reader reader, String group, ImmutableGroupProperties traits, RestoredLogSummary.Snapshots snapshots)
             throws IOException, StartException, StorageException {
-        RestoredLog restored = RestoredLog.fill(reader, id, this::alone, snapshots, log);
+        RestoredLogSummary restored = RestoredLogSummary.fill(reader, id, this::alone, snapshots, log);
         String kind = reader.head().kind();
-        if (!ClusterKinds.match(traits.kind(), kind)) {
-            throw HostRestore.refused("\"" + group + "\": the backup is of " + ClusterKinds.describe(kind)
-                    + ", but the type \"" + traits.type() + "\" runs " + ClusterKinds.describe(traits.kind()));
+        if (!ClusterKindMatcher.match(traits.kind(), kind)) {
+            throw HostBackupRestorer.refused("\"" + group + "\": the backup is of " + ClusterKindMatcher.describe(kind)
+                    + ", but the type \"" + traits.type() + "\" runs " + ClusterKindMatcher.describe(traits.kind()));
         }
         if (restored.required().onDisk() && !traits.onDisk()) {
-            throw HostRestore.refused(
+            throw HostBackupRestorer.refused(
                     "\"" + group + "\": the backup is of a state machine on disk, but that of the type \""
                             + traits.type() + "\" is on the heap");
         }
@@ -100,10 +100,10 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
      * Appends an entry that lets a restored group publish its events immediately. Does nothing if the group does not
      * use effects.
      */
-    public void release(RestoredLog restored, EntryId last, long clusterId) throws IOException, StorageException {
+    public void release(RestoredLogSummary restored, EntryId last, long clusterId) throws IOException, StorageException {
         if (restored.required().covers(CompatibilityVersion.EFFECTS)) {
             log.accept(new Entry(
-                    last.term(), last.index() + 1, EntryType.NORMAL, new EffectEntry.Release(clusterId).encode()));
+                    last.term(), last.index() + 1, EntryType.NORMAL, new EffectLogEntry.Release(clusterId).encode()));
         }
     }
 

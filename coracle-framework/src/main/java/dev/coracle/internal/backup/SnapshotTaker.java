@@ -3,7 +3,7 @@ package dev.coracle.internal.backup;
 import dev.coracle.Member;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.RpcCalls;
@@ -26,7 +26,7 @@ public final class SnapshotTaker {
 
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final Supplier<List<Member>> members;
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final long requestTimeoutNanos;
 
     /** How long a snapshot request waits for a leader to be elected. */
@@ -35,7 +35,7 @@ public final class SnapshotTaker {
     public SnapshotTaker(
             Supplier<@Nullable LeaderTaskContext> context,
             Supplier<List<Member>> members,
-            LeaderRoute route,
+            LeaderRequestRouter route,
             Duration requestTimeout,
             long electionNanos) {
         this.context = context;

@@ -130,7 +130,7 @@ public sealed interface CatalogueCommand {
      *
      * @param layouts the layout of each declared group, by group name
      */
-    record Place(Declare declare, Map<String, GroupLayout> layouts) implements CatalogueCommand {
+    record Place(Declare declare, Map<String, GroupHostLayout> layouts) implements CatalogueCommand {
         private static final int TAG = 3;
 
         public Place {
@@ -145,11 +145,11 @@ public sealed interface CatalogueCommand {
         @Override
         public void write(ByteWriter out) {
             declare.writeFields(out.int8(TAG));
-            GroupLayout.writeAll(layouts, out);
+            GroupHostLayout.writeAll(layouts, out);
         }
 
         private static Place read(ByteReader in) throws MalformedException {
-            return new Place(Declare.read(in), GroupLayout.readAll(in));
+            return new Place(Declare.read(in), GroupHostLayout.readAll(in));
         }
     }
 
@@ -161,7 +161,7 @@ public sealed interface CatalogueCommand {
         private static final int TAG = 4;
 
         /** A new layout for one group, which applies only if the group's row still equals {@code expected}. */
-        public record Step(GroupRow expected, GroupLayout layout) {}
+        public record Step(CatalogueGroupRecord expected, GroupHostLayout layout) {}
 
         public Rearrange {
             steps = List.copyOf(steps);
@@ -179,7 +179,7 @@ public sealed interface CatalogueCommand {
         private static Rearrange read(ByteReader in) throws MalformedException {
             List<Step> steps = new ArrayList<>();
             for (int i = in.count("steps", 1); i > 0; i--) {
-                steps.add(new Step(GroupRow.read(in), GroupLayout.read(in)));
+                steps.add(new Step(CatalogueGroupRecord.read(in), GroupHostLayout.read(in)));
             }
             return new Rearrange(steps);
         }
@@ -232,18 +232,18 @@ public sealed interface CatalogueCommand {
      * @param firstKey the next unused replica key at the time when the command was planned. The command is ignored if
      *     that key has been used since, so that a delayed duplicate cannot recreate a deleted group.
      */
-    record Create(Declare declare, Map<String, GroupLayout> layouts, long firstKey) implements CatalogueCommand {
+    record Create(Declare declare, Map<String, GroupHostLayout> layouts, long firstKey) implements CatalogueCommand {
         private static final int TAG = 7;
 
         @Override
         public void write(ByteWriter out) {
             declare.writeFields(out.int8(TAG));
-            GroupLayout.writeAll(layouts, out);
+            GroupHostLayout.writeAll(layouts, out);
             out.int64(firstKey);
         }
 
         private static Create read(ByteReader in) throws MalformedException {
-            return new Create(Declare.read(in), GroupLayout.readAll(in), in.int64("firstKey"));
+            return new Create(Declare.read(in), GroupHostLayout.readAll(in), in.int64("firstKey"));
         }
     }
 

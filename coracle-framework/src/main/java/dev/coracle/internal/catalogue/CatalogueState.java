@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  */
 public record CatalogueState(
         List<Long> hosts,
-        GroupRowMap groups,
+        CatalogueGroupMap groups,
         SortedMap<String, Integer> shards,
         long nextGroup,
         long nextKey,
         boolean paused,
-        DeletedGroups deletions) {
+        DeletedGroupRecords deletions) {
     /** The maximum number of groups, excluding the root group and including groups whose deletion is pending. */
     public static final int MAX_GROUPS = 2048;
 
@@ -44,7 +44,7 @@ public record CatalogueState(
 
     /** The catalogue before the first entry. Group ID 0 and replica key 0 are reserved for the root group. */
     public static final CatalogueState EMPTY = new CatalogueState(
-            List.of(), GroupRowMap.EMPTY, Collections.emptySortedMap(), 1, 1, false, DeletedGroups.NONE);
+            List.of(), CatalogueGroupMap.EMPTY, Collections.emptySortedMap(), 1, 1, false, DeletedGroupRecords.NONE);
 
     private static final int FIRST_VERSION = 1;
 
@@ -67,18 +67,18 @@ public record CatalogueState(
     public static CatalogueState awaiting(long host, Collection<String> names) {
         return new CatalogueState(
                 List.of(host),
-                GroupRowMap.EMPTY,
+                CatalogueGroupMap.EMPTY,
                 EMPTY.shards,
                 names.size() + 1L,
                 1,
                 false,
-                new DeletedGroups(DeletedGroups.NONE.pending(), new TreeSet<>(names)));
+                new DeletedGroupRecords(DeletedGroupRecords.NONE.pending(), new TreeSet<>(names)));
     }
 
-    private static void requireDistinctNumbers(Collection<GroupRow> rows, long nextGroup, long nextKey) {
+    private static void requireDistinctNumbers(Collection<CatalogueGroupRecord> rows, long nextGroup, long nextKey) {
         Set<Long> ids = new HashSet<>();
         Set<Long> keys = new HashSet<>();
-        for (GroupRow row : rows) {
+        for (CatalogueGroupRecord row : rows) {
             requireNew("id", row.id(), nextGroup, ids);
             row.replicas().forEach(replica -> requireNew("key", replica.key(), nextKey, keys));
         }
@@ -103,12 +103,12 @@ public record CatalogueState(
     }
 
     /** Returns the group with a name such as {@code orders} or {@code carts/7}, or null if there is none. */
-    public @Nullable GroupRow group(String name) {
+    public @Nullable CatalogueGroupRecord group(String name) {
         return groups.get(name);
     }
 
     /** Returns the groups that have a replica on a host, including replicas that are leaving, sorted by name. */
-    public List<GroupRow> groupsOn(long host) {
+    public List<CatalogueGroupRecord> groupsOn(long host) {
         return groups.values().stream()
                 .filter(row -> row.replicaOn(host) != null)
                 .toList();
@@ -119,11 +119,11 @@ public record CatalogueState(
         return groups.census().assigned() > 0;
     }
 
-    /** Returns the reduced state that is sent to clients. See {@link GroupRow#forClients}. */
+    /** Returns the reduced state that is sent to clients. See {@link CatalogueGroupRecord#forClients}. */
     public CatalogueState forClients() {
-        GroupRowMap rows = GroupRowMap.EMPTY.with(
-                List.of(), groups.values().stream().map(GroupRow::forClients).toList());
-        return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false, DeletedGroups.NONE);
+        CatalogueGroupMap rows = CatalogueGroupMap.EMPTY.with(
+                List.of(), groups.values().stream().map(CatalogueGroupRecord::forClients).toList());
+        return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false, DeletedGroupRecords.NONE);
     }
 
     /**
@@ -131,8 +131,8 @@ public record CatalogueState(
      *
      * @throws IllegalArgumentException if there is no such group
      */
-    public GroupRow require(String name) {
-        GroupRow row = groups.get(name);
+    public CatalogueGroupRecord require(String name) {
+        CatalogueGroupRecord row = groups.get(name);
         if (row == null) {
             throw new IllegalArgumentException(
                     "there is no such group; the name of a shard ends with its number, as in carts/0");
@@ -144,19 +144,19 @@ public record CatalogueState(
      * Returns the group with the given name, or the first shard of the shard set with that name, or null if there is
      * neither.
      */
-    public @Nullable GroupRow first(String name) {
+    public @Nullable CatalogueGroupRecord first(String name) {
         return groups.get(shards.containsKey(name) ? GroupNames.shard(name, 0) : name);
     }
 
     /** Returns the group with the given name, or all shards of the shard set with that name. */
-    public List<GroupRow> all(String name) {
+    public List<CatalogueGroupRecord> all(String name) {
         return GroupNames.ofSet(name, shards.getOrDefault(name, 0)).stream()
                 .flatMap(group -> Stream.ofNullable(groups.get(group)))
                 .toList();
     }
 
     /** Returns a copy of this state without the given groups, for planning their replacements. */
-    public CatalogueState without(List<GroupRow> rows) {
+    public CatalogueState without(List<CatalogueGroupRecord> rows) {
         return new CatalogueState(hosts, groups.with(rows, List.of()), shards, nextGroup, nextKey, paused, deletions);
     }
 
@@ -171,7 +171,7 @@ public record CatalogueState(
      * recorded as declared.
      */
     public boolean awaitsDeclaration(String name) {
-        GroupRow first = first(name);
+        CatalogueGroupRecord first = first(name);
         return first == null ? !deletions.declared().contains(name) : first.created();
     }
 
@@ -196,7 +196,7 @@ public record CatalogueState(
     public @Nullable String conflict(GroupDeclaration declared) {
         String name = declared.name();
         int count = shards.getOrDefault(name, 0);
-        GroupRow first = first(name);
+        CatalogueGroupRecord first = first(name);
         if (first == null) {
             return null;
         }
@@ -243,9 +243,9 @@ public record CatalogueState(
         List<Long> hosts = in.ids("hosts");
         long nextGroup = in.int64("nextGroup");
         long nextKey = in.int64("nextKey");
-        SortedMap<String, GroupRow> groups = new TreeMap<>();
+        SortedMap<String, CatalogueGroupRecord> groups = new TreeMap<>();
         for (int i = in.count("groups", 1); i > 0; i--) {
-            GroupRow row = GroupRow.read(in);
+            CatalogueGroupRecord row = CatalogueGroupRecord.read(in);
             ByteReader.require(groups.put(row.name(), row) == null, "groups", "a name occurs twice");
         }
         SortedMap<String, Integer> shards = new TreeMap<>();
@@ -253,14 +253,14 @@ public record CatalogueState(
             ByteReader.require(shards.put(in.text("set"), in.int32("shards")) == null, "sets", "a name occurs twice");
         }
         boolean paused = version >= WITH_ASSIGNMENTS && in.bool("paused");
-        DeletedGroups deletions = version == VERSION ? DeletedGroups.read(in) : DeletedGroups.NONE;
+        DeletedGroupRecords deletions = version == VERSION ? DeletedGroupRecords.read(in) : DeletedGroupRecords.NONE;
         in.end("catalogue");
         try {
             requireDistinctNumbers(groups.values(), nextGroup, nextKey);
             requireCompleteSets(shards, groups.keySet());
             return new CatalogueState(
                     List.copyOf(hosts),
-                    GroupRowMap.EMPTY.with(List.of(), groups.values()),
+                    CatalogueGroupMap.EMPTY.with(List.of(), groups.values()),
                     shards,
                     nextGroup,
                     nextKey,

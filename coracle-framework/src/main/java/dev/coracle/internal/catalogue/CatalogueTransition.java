@@ -23,18 +23,18 @@ import org.jspecify.annotations.Nullable;
  * these rules are part of the log format. An instance is used once.
  */
 final class CatalogueTransition {
-    private final GroupRowMap before;
+    private final CatalogueGroupMap before;
 
     /** The rows that are new or changed, by name. */
-    private final Map<String, GroupRow> changed = new TreeMap<>();
+    private final Map<String, CatalogueGroupRecord> changed = new TreeMap<>();
 
-    private List<GroupRow> deleted = List.of();
+    private List<CatalogueGroupRecord> deleted = List.of();
     private SortedMap<String, Integer> shards;
     private List<Long> hosts;
     private long nextGroup;
     private long nextKey;
     private boolean paused;
-    private DeletedGroups deletions;
+    private DeletedGroupRecords deletions;
 
     CatalogueTransition(CatalogueState state) {
         before = state.groups();
@@ -51,7 +51,7 @@ final class CatalogueTransition {
      * in {@code adopted}, which were created at run time, are now declared.
      */
     CatalogueState declare(
-            List<GroupDeclaration> missing, long seed, Map<String, GroupLayout> layouts, List<GroupRow> adopted) {
+            List<GroupDeclaration> missing, long seed, Map<String, GroupHostLayout> layouts, List<CatalogueGroupRecord> adopted) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
         before.values().forEach(row -> clusterIds.add(row.clusterId()));
         missing.forEach(declared -> add(declared, seed, layouts, clusterIds, false));
@@ -88,7 +88,7 @@ final class CatalogueTransition {
     private void add(
             GroupDeclaration declared,
             long seed,
-            Map<String, GroupLayout> layouts,
+            Map<String, GroupHostLayout> layouts,
             Set<Long> clusterIds,
             boolean created) {
         setShards(declared.name(), declared.shards());
@@ -99,13 +99,13 @@ final class CatalogueTransition {
             while (!clusterIds.add(clusterId)) {
                 clusterId++;
             }
-            List<ReplicaRow> replicas = new ArrayList<>();
-            GroupLayout arranged = layouts.get(name);
+            List<CatalogueReplicaRecord> replicas = new ArrayList<>();
+            GroupHostLayout arranged = layouts.get(name);
             List<Long> first = arranged == null ? hosts : arranged.hosts();
             ReplicaAssignment assignment =
                     arranged == null ? null : arranged.assignment().withoutTarget();
-            first.forEach(host -> replicas.add(new ReplicaRow(host, nextKey++, false)));
-            put(new GroupRow(id, name, declared.traits(), clusterId, first, 0, replicas, assignment, created, null));
+            first.forEach(host -> replicas.add(new CatalogueReplicaRecord(host, nextKey++, false)));
+            put(new CatalogueGroupRecord(id, name, declared.traits(), clusterId, first, 0, replicas, assignment, created, null));
         }
     }
 
@@ -117,7 +117,7 @@ final class CatalogueTransition {
         }
     }
 
-    CatalogueState delete(String name, List<GroupRow> rows) {
+    CatalogueState delete(String name, List<CatalogueGroupRecord> rows) {
         deleted = rows;
         setShards(name, 0);
         deletions = deletions
@@ -150,7 +150,7 @@ final class CatalogueTransition {
             boolean created = takeName(declared);
             setShards(declared.name(), declared.shards());
             for (String name : declared.groupNames()) {
-                put(new GroupRow(
+                put(new CatalogueGroupRecord(
                         nextGroup++, name, declared.traits(), 0, List.of(), 0, List.of(), null, created, null));
             }
         }
@@ -158,16 +158,16 @@ final class CatalogueTransition {
         return state();
     }
 
-    private GroupRow founded(GroupRow old, GroupRestorePlan founding) {
+    private CatalogueGroupRecord founded(CatalogueGroupRecord old, GroupRestorePlan founding) {
         int replicas = founding.replicas();
-        GroupRow row = new GroupRow(
+        CatalogueGroupRecord row = new CatalogueGroupRecord(
                 old.id(),
                 old.name(),
                 old.traits(),
                 founding.clusterId(),
                 List.of(),
                 founding.additions(),
-                List.of(new ReplicaRow(founding.memberId(), founding.seed().key(), false)),
+                List.of(new CatalogueReplicaRecord(founding.memberId(), founding.seed().key(), false)),
                 replicas == 0
                         ? null
                         : new ReplicaAssignment(replicas, Math.min(replicas, hosts.size()), founding.host(), 0),
@@ -190,7 +190,7 @@ final class CatalogueTransition {
 
     CatalogueState rearrange(List<Rearrange.Step> steps) {
         for (Rearrange.Step step : steps) {
-            GroupLayout next = step.layout();
+            GroupHostLayout next = step.layout();
             put(placed(step.expected(), next.hosts(), Set.of(), next.assignment()));
         }
         return state();
@@ -201,12 +201,12 @@ final class CatalogueTransition {
         return state();
     }
 
-    private static GroupRow settled(GroupRow row, Settle.Report report) {
+    private static CatalogueGroupRecord settled(CatalogueGroupRecord row, Settle.Report report) {
         ReplicaAssignment assignment = row.assignment();
         if (assignment == null) {
             return row;
         }
-        ReplicaRow target = row.replicaOn(assignment.target());
+        CatalogueReplicaRecord target = row.replicaOn(assignment.target());
         return row.with(
                 row.additions(),
                 row.replicas().stream()
@@ -224,30 +224,30 @@ final class CatalogueTransition {
      * Returns a copy of a group's row with a replica on each of the {@code wanted} hosts. Replicas on other hosts are
      * marked as leaving the group. Replicas whose keys are in {@code forgottenKeys} have already left, and are omitted.
      */
-    private GroupRow placed(
-            GroupRow row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {
-        List<ReplicaRow> replicas = new ArrayList<>();
+    private CatalogueGroupRecord placed(
+            CatalogueGroupRecord row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {
+        List<CatalogueReplicaRecord> replicas = new ArrayList<>();
         List<Long> emptyHosts = new ArrayList<>(wanted);
-        for (ReplicaRow replica : row.replicas()) {
+        for (CatalogueReplicaRecord replica : row.replicas()) {
             if (!forgottenKeys.contains(replica.key())) {
                 boolean stays = emptyHosts.remove(Long.valueOf(replica.host()));
-                replicas.add(new ReplicaRow(replica.memberId(), replica.key(), !stays));
+                replicas.add(new CatalogueReplicaRecord(replica.memberId(), replica.key(), !stays));
             }
         }
         int additions = row.additions();
         for (long host : emptyHosts) {
             additions++;
-            replicas.add(new ReplicaRow((long) additions << Integer.SIZE | host, nextKey++, false));
+            replicas.add(new CatalogueReplicaRecord((long) additions << Integer.SIZE | host, nextKey++, false));
         }
-        replicas.sort(Comparator.comparingLong(ReplicaRow::host));
+        replicas.sort(Comparator.comparingLong(CatalogueReplicaRecord::host));
         return row.with(additions, replicas, assignment);
     }
 
-    private @Nullable GroupRow row(String name) {
+    private @Nullable CatalogueGroupRecord row(String name) {
         return changed.getOrDefault(name, before.get(name));
     }
 
-    private void put(GroupRow row) {
+    private void put(CatalogueGroupRecord row) {
         Check.that(
                 row.id() < nextGroup && row.replicas().stream().allMatch(replica -> replica.key() < nextKey),
                 "group %d has an id or a key that was not given out",

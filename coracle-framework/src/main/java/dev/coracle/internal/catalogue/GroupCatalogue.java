@@ -103,14 +103,14 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
      * removed never gets another replica.
      */
     private static boolean fits(Rearrange.Step step, CatalogueState state) {
-        GroupRow row = step.expected();
+        CatalogueGroupRecord row = step.expected();
         return row.equals(state.group(row.name()))
                 && step.layout().hosts().stream()
                         .allMatch(host ->
                                 row.replicaOn(host) != null || state.hosts().contains(host));
     }
 
-    private String declare(CatalogueCommand.Declare command, Map<String, GroupLayout> layouts) {
+    private String declare(CatalogueCommand.Declare command, Map<String, GroupHostLayout> layouts) {
         CatalogueState before = state;
         Set<String> names = new HashSet<>();
         for (GroupDeclaration declared : command.declarations()) {
@@ -130,7 +130,7 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
         }
         List<GroupDeclaration> missing =
                 due.stream().filter(declared -> !before.has(declared.name())).toList();
-        List<GroupRow> adopted = due.stream()
+        List<CatalogueGroupRecord> adopted = due.stream()
                 .flatMap(declared -> before.all(declared.name()).stream())
                 .toList();
         CatalogueState next = new CatalogueTransition(before).declare(missing, command.seed(), layouts, adopted);
@@ -141,7 +141,7 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
                     "groups: " + before.groups().size() + " exist and " + added + " more are declared, but a host runs"
                             + " at most " + CatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
         } else if (refusal == null && before.hosts().isEmpty()) {
-            refusal = "no voter has an id of at most " + ReplicaRow.MAX_HOST_ID + ", which a host needs to run groups";
+            refusal = "no voter has an id of at most " + CatalogueReplicaRecord.MAX_HOST_ID + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
             // If the planned placement is outdated, no group is created. The host then declares the missing groups
             // again.
@@ -150,7 +150,7 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
         return refusal == null ? ACCEPTED : refusal;
     }
 
-    private boolean areOnVoters(Map<String, GroupLayout> layouts) {
+    private boolean areOnVoters(Map<String, GroupHostLayout> layouts) {
         return layouts.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
     }
 
@@ -186,7 +186,7 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
     }
 
     private String delete(Delete command) {
-        GroupRow first = state.first(command.name());
+        CatalogueGroupRecord first = state.first(command.name());
         return publishIf(
                 first != null
                         && first.id() == command.id()
@@ -233,7 +233,7 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
      */
     public void follow(ConfState configuration) {
         List<Long> voters = configuration.voters().stream()
-                .filter(id -> id == ReplicaRow.hostOf(id))
+                .filter(id -> id == CatalogueReplicaRecord.hostOf(id))
                 .sorted()
                 .toList();
         if (!voters.equals(state.hosts())) {

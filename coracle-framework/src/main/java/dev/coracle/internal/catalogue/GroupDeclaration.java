@@ -11,7 +11,7 @@ import java.util.List;
  * @param shards the number of shards, or 0 for a single group
  * @param since the application version that every host must have before the groups are created, or 0 for any
  */
-public record GroupDeclaration(String name, int shards, GroupTraits traits, int since) {
+public record GroupDeclaration(String name, int shards, ImmutableGroupProperties traits, int since) {
     public GroupDeclaration {
         GroupNames.require("name", name);
         if (shards < 0 || shards > CatalogueState.MAX_GROUPS) {
@@ -33,6 +33,6 @@ public record GroupDeclaration(String name, int shards, GroupTraits traits, int 
     }
 
     public static GroupDeclaration read(ByteReader in) throws MalformedException {
-        return new GroupDeclaration(in.text("name"), in.int32("shards"), GroupTraits.read(in), in.int32("since"));
+        return new GroupDeclaration(in.text("name"), in.int32("shards"), ImmutableGroupProperties.read(in), in.int32("since"));
     }
 }

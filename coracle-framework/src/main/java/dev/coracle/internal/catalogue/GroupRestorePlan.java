@@ -15,18 +15,18 @@ import org.jspecify.annotations.Nullable;
  * @param replicas the number of replicas that the group should get, or 0 for one on every voting host
  */
 public record GroupRestorePlan(
-        String group, long replaced, long clusterId, long memberId, SeedReplica seed, int replicas) {
+        String group, long replaced, long clusterId, long memberId, RestoreSourceReplica seed, int replicas) {
     public GroupRestorePlan {
         if (!GroupNames.isGroup(group)
                 || replicas < 0
                 || replicas > CatalogueState.MAX_HOSTS
-                || ReplicaRow.hostOf(memberId) == 0) {
+                || CatalogueReplicaRecord.hostOf(memberId) == 0) {
             throw new IllegalArgumentException("founding: its group, host or number of replicas is invalid");
         }
     }
 
     public long host() {
-        return ReplicaRow.hostOf(memberId);
+        return CatalogueReplicaRecord.hostOf(memberId);
     }
 
     int additions() {
@@ -34,11 +34,11 @@ public record GroupRestorePlan(
     }
 
     /** Returns whether the group is still in the state for which this restore or recovery was planned. */
-    public boolean fits(@Nullable GroupRow row) {
+    public boolean fits(@Nullable CatalogueGroupRecord row) {
         if (row == null) {
             return replaced == 0;
         }
-        ReplicaRow survivor = row.replicaOn(host());
+        CatalogueReplicaRecord survivor = row.replicaOn(host());
         return row.clusterId() == replaced
                 && additions() > row.additions()
                 && (seed.term() == 0 || (survivor != null && survivor.key() == seed.key()));
@@ -55,7 +55,7 @@ public record GroupRestorePlan(
                 in.int64("replaced"),
                 in.int64("clusterId"),
                 in.int64("memberId"),
-                SeedReplica.read(in),
+                RestoreSourceReplica.read(in),
                 in.int32("replicas"));
     }
 }

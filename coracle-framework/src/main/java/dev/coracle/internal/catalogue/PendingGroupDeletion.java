@@ -14,12 +14,12 @@ import java.util.List;
  * @param voters the lowest voter count that a stopped replica has reported, excluding voters that were being removed,
  *     or 0 if no replica has reported
  */
-public record PendingGroupDeletion(GroupRow row, List<Long> awaited, int voters) {
+public record PendingGroupDeletion(CatalogueGroupRecord row, List<Long> awaited, int voters) {
     public PendingGroupDeletion {
         awaited = List.copyOf(awaited);
     }
 
-    static PendingGroupDeletion of(GroupRow row) {
+    static PendingGroupDeletion of(CatalogueGroupRecord row) {
         return new PendingGroupDeletion(row, row.hosts(), 0);
     }
 
@@ -59,6 +59,6 @@ public record PendingGroupDeletion(GroupRow row, List<Long> awaited, int voters)
     }
 
     static PendingGroupDeletion read(ByteReader in) throws MalformedException {
-        return new PendingGroupDeletion(GroupRow.read(in), in.ids("awaited"), in.int32("voters"));
+        return new PendingGroupDeletion(CatalogueGroupRecord.read(in), in.ids("awaited"), in.int32("voters"));
     }
 }

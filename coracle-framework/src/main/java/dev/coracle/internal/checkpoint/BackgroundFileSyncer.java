@@ -19,7 +19,7 @@ final class BackgroundFileSyncer {
 
     static final int MOST_FILES = 64;
 
-    private final FileTree tree;
+    private final DirectoryTree tree;
     private final List<CheckpointFileList.File> files;
     private final Executor worker;
 
@@ -44,7 +44,7 @@ final class BackgroundFileSyncer {
     /** The first sync failure. It is remembered because a second sync could succeed even though pages were lost. */
     private @Nullable IOException failure;
 
-    BackgroundFileSyncer(FileTree tree, CheckpointFileList list, Executor worker) {
+    BackgroundFileSyncer(DirectoryTree tree, CheckpointFileList list, Executor worker) {
         this.tree = tree;
         this.files = list.files();
         this.worker = worker;

@@ -6,7 +6,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** A checkpoint of a disk-based state machine: a directory, and the list of the files that it must contain. */
-record Checkpoint(FileTree tree, CheckpointFileList list) {
+record Checkpoint(DirectoryTree tree, CheckpointFileList list) {
     static final String WRONG_CHECKSUM = "does not match its checksum";
     static final String BROKEN_SUFFIX = ".broken";
 
@@ -34,7 +34,7 @@ record Checkpoint(FileTree tree, CheckpointFileList list) {
     }
 
     /** Reads a file into {@code sink}, and throws afterwards if the file is corrupt. */
-    void read(CheckpointFileList.File file, FileTree.PieceSink sink) throws IOException, DamagedException {
+    void read(CheckpointFileList.File file, DirectoryTree.PieceSink sink) throws IOException, DamagedException {
         if (!file.equals(tree.read(file.name(), sink))) {
             throw damaged(file, WRONG_CHECKSUM);
         }

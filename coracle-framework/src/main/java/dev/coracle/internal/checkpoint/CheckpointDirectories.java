@@ -42,9 +42,9 @@ public final class CheckpointDirectories implements AutoCloseable {
     private static final Pattern OWN_NAME = Pattern.compile("([0-9a-f]{16})-.+");
 
     private final Disk disk;
-    private final FileTree parent;
+    private final DirectoryTree parent;
     private final FileSnapshotStore snapshots;
-    private final SuspectFileTracker suspects = new SuspectFileTracker();
+    private final FailedCheckpointFileTracker suspects = new FailedCheckpointFileTracker();
 
     /**
      * The open {@link Hold} objects, each of which protects the checkpoints at one log index from deletion. Guarded by
@@ -84,7 +84,7 @@ public final class CheckpointDirectories implements AutoCloseable {
          * Returns an unused temporary path in which a new checkpoint can be written before it is renamed to its final
          * name.
          */
-        FileTree newTemporary() throws IOException {
+        DirectoryTree newTemporary() throws IOException {
             synchronized (CheckpointDirectories.this) {
                 requireOpen();
                 disk.createDirectories(parent.root());
@@ -97,7 +97,7 @@ public final class CheckpointDirectories implements AutoCloseable {
         }
 
         /** Durably renames a temporary directory to its final name. The directory's files must already be synced. */
-        void publish(FileTree temporary, CheckpointFileList list) throws IOException {
+        void publish(DirectoryTree temporary, CheckpointFileList list) throws IOException {
             temporary.syncDirectories(list);
             disk.createDurably(parent.root());
             Checkpoint target = of(index, list);
@@ -127,7 +127,7 @@ public final class CheckpointDirectories implements AutoCloseable {
     /** Creates the manager for the checkpoints directory that is a sibling of the snapshot directory. */
     public CheckpointDirectories(Disk disk, FileSnapshotStore snapshots) {
         this.disk = disk;
-        this.parent = new FileTree(disk, snapshots.directory().resolveSibling(NAME));
+        this.parent = new DirectoryTree(disk, snapshots.directory().resolveSibling(NAME));
         this.snapshots = snapshots;
     }
 
@@ -135,7 +135,7 @@ public final class CheckpointDirectories implements AutoCloseable {
         return snapshots;
     }
 
-    SuspectFileTracker suspects() {
+    FailedCheckpointFileTracker suspects() {
         return suspects;
     }
 
@@ -261,7 +261,7 @@ public final class CheckpointDirectories implements AutoCloseable {
         }
     }
 
-    private boolean isNeeded(long index, FileTree directory) throws StorageException {
+    private boolean isNeeded(long index, DirectoryTree directory) throws StorageException {
         if (holds.stream().anyMatch(hold -> hold.index == index)) {
             return true;
         }

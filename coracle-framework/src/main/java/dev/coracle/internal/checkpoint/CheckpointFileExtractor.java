@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * file's checksum. The files' directories must already exist. The files are not synced to disk.
  */
 final class CheckpointFileExtractor extends OutputStream {
-    private final FileTree target;
+    private final DirectoryTree target;
     private final List<CheckpointFileList.File> files;
     private final CRC32C checksum = new CRC32C();
 
@@ -27,7 +27,7 @@ final class CheckpointFileExtractor extends OutputStream {
 
     private long position;
 
-    CheckpointFileExtractor(FileTree target, CheckpointFileList list) {
+    CheckpointFileExtractor(DirectoryTree target, CheckpointFileList list) {
         this.target = target;
         files = list.files();
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CheckpointInputStream extends InputStream {
     private final Checkpoint checkpoint;
-    private final SuspectFileTracker suspects;
+    private final FailedCheckpointFileTracker suspects;
     private final Iterator<CheckpointFileList.File> remaining;
     private final CRC32C checksum = new CRC32C();
 
@@ -27,7 +27,7 @@ final class CheckpointInputStream extends InputStream {
 
     private record Reading(CheckpointFileList.File listed, DiskFile file) {}
 
-    CheckpointInputStream(Checkpoint checkpoint, SuspectFileTracker suspects) {
+    CheckpointInputStream(Checkpoint checkpoint, FailedCheckpointFileTracker suspects) {
         this.checkpoint = checkpoint;
         this.suspects = suspects;
         remaining = checkpoint.list().files().stream()
@@ -62,7 +62,7 @@ final class CheckpointInputStream extends InputStream {
     }
 
     private Reading open(CheckpointFileList.File next) throws IOException {
-        FileTree tree = checkpoint.tree();
+        DirectoryTree tree = checkpoint.tree();
         reading = new Reading(next, tree.disk().open(tree.path(next.name()), Disk.Mode.READ));
         position = 0;
         checksum.reset();

@@ -1,6 +1,6 @@
 package dev.coracle.internal.checkpoint;
 
-import dev.coracle.internal.state.ChunkedSection;
+import dev.coracle.internal.state.ChunkedSnapshotSection;
 import dev.coracle.internal.state.SnapshotHeader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -39,7 +39,7 @@ final class CheckpointManifest {
      */
     private int effectsAt = -1;
 
-    private final ChunkedSection.Scanner effects = new ChunkedSection.Scanner();
+    private final ChunkedSnapshotSection.Scanner effects = new ChunkedSnapshotSection.Scanner();
     private long effectBytes;
 
     static CheckpointManifest read(InputStream snapshot) throws IOException {

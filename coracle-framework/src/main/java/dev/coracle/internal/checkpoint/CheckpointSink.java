@@ -34,7 +34,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
     private boolean broken;
 
     private record Receiving(
-            FileTree temporary, CheckpointFileList list, CheckpointFileExtractor unpacker, BackgroundFileSyncer sync) {}
+            DirectoryTree temporary, CheckpointFileList list, CheckpointFileExtractor unpacker, BackgroundFileSyncer sync) {}
 
     private final OutputStream data = new OutputStream() {
         @Override
@@ -73,7 +73,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
         snap.data().write(bytes, offset, taken);
         CheckpointFileList list = manifest.files();
         if (list != null && receiving == null) {
-            FileTree temporary = hold.newTemporary();
+            DirectoryTree temporary = hold.newTemporary();
             temporary.createDirectories(list);
             requireRoom(temporary, list);
             receiving = new Receiving(
@@ -91,7 +91,7 @@ final class CheckpointSink implements SnapshotStore.Sink {
         }
     }
 
-    private void requireRoom(FileTree tree, CheckpointFileList list) throws IOException {
+    private void requireRoom(DirectoryTree tree, CheckpointFileList list) throws IOException {
         long usableBytes = tree.disk().usableSpace(tree.root());
         if (usableBytes < list.totalBytes()) {
             onLackOfRoom.run();

@@ -19,7 +19,7 @@ final class CorruptFileMonitor {
     private static final int ELECTION_TIMEOUTS_PER_LOOK = 5;
 
     private final CheckpointDirectories checkpoints;
-    private final WorkingDirectory working;
+    private final StateMachineWorkingDirectory working;
     private final DiskStateMachineManager.MemberServices member;
 
     /** Whether a check is queued or scheduled. */
@@ -34,7 +34,7 @@ final class CorruptFileMonitor {
 
     CorruptFileMonitor(
             CheckpointDirectories checkpoints,
-            WorkingDirectory working,
+            StateMachineWorkingDirectory working,
             DiskStateMachineManager.MemberServices member) {
         this.checkpoints = checkpoints;
         this.working = working;
@@ -50,7 +50,7 @@ final class CorruptFileMonitor {
 
     private void look() {
         pending.set(false);
-        SuspectFileTracker suspects = checkpoints.suspects();
+        FailedCheckpointFileTracker suspects = checkpoints.suspects();
         Finding found = find();
         if (found == null) {
             suspects.setLastingFault(null);

@@ -35,7 +35,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final DiskStateMachine<?, ?> machine;
-    private final WorkingDirectory working;
+    private final StateMachineWorkingDirectory working;
     private final CheckpointDirectories checkpoints;
     private final MemberServices member;
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -46,7 +46,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
      * The most recently pinned snapshot or digest of the state machine, or null if there is none. Checkpoints are not
      * tracked here.
      */
-    private @Nullable RevocablePin pin;
+    private @Nullable AbortablePinnedState pin;
 
     private volatile long fileBytes;
 
@@ -71,7 +71,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
             Consumer<StorageException> stop,
             World.Worker worker,
             long electionNanos,
-            PeerStorageView others,
+            PeerStorageModes others,
             MemberLogger log) {}
 
     public DiskStateMachineManager(
@@ -81,7 +81,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
             CheckpointDirectories checkpoints,
             MemberServices member) {
         this.machine = machine;
-        this.working = new WorkingDirectory(disk, dataDirectory, checkpoints);
+        this.working = new StateMachineWorkingDirectory(disk, dataDirectory, checkpoints);
         this.checkpoints = checkpoints;
         this.member = member;
         checkpoints.suspects().onFailure(new CorruptFileMonitor(checkpoints, working, member)::begin);
@@ -95,7 +95,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     private boolean isOversizedCopy(Checkpoint checkpoint) {
         try {
             long copyListBytes = checkpoint.list().files().stream()
-                    .filter(file -> file.name().equals(CopiedFileList.NAME))
+                    .filter(file -> file.name().equals(CheckpointCopiedFileList.NAME))
                     .mapToLong(CheckpointFileList.File::size)
                     .sum();
             boolean oversized = !shrunk && checkpoint.list().totalBytes() - copyListBytes > working.sizeBytes();
@@ -119,10 +119,10 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
      */
     private boolean keepsDeletedFiles(Checkpoint checkpoint) {
         try {
-            Set<String> copies = CopiedFileList.read(checkpoint);
+            Set<String> copies = CheckpointCopiedFileList.read(checkpoint);
             Predicate<Disk.@Nullable Attributes> inUse = working.files();
             for (CheckpointFileList.File file : checkpoint.list().files()) {
-                boolean copied = file.name().equals(CopiedFileList.NAME) || copies.contains(file.name());
+                boolean copied = file.name().equals(CheckpointCopiedFileList.NAME) || copies.contains(file.name());
                 if (!copied && !inUse.test(checkpoint.tree().find(file.name()))) {
                     return true;
                 }
@@ -238,8 +238,8 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
                         + " DiskStateMachine does not implement snapshot. Start the other members");
             }
         }
-        PinnedCheckpoint checkpoint =
-                new PinnedCheckpoint(checkpoints, index, working, member.stop(), this::onPublished);
+        PendingSnapshotCheckpoint checkpoint =
+                new PendingSnapshotCheckpoint(checkpoints, index, working, member.stop(), this::onPublished);
         checkpoint.take(machine);
         return checkpoint;
     }
@@ -292,7 +292,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     }
 
     private StateMachine.PinnedState revocable(StateMachine.PinnedState state) {
-        pin = new RevocablePin(state);
+        pin = new AbortablePinnedState(state);
         return pin;
     }
 

@@ -9,7 +9,7 @@ import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.node.StorageException;
@@ -35,14 +35,14 @@ public final class BackupReceiver {
     private BackupReceiver() {}
 
     /** Downloads a backup from any member and writes it to {@code out}. Blocks the calling thread. */
-    public static void receive(OperatorCalls calls, OutputStream out) throws IOException {
+    public static void receive(MemberAdminClient calls, OutputStream out) throws IOException {
         Session session = await(calls.atAnyMember(member -> begin(calls, member)));
         if (session.member.list().isFromOlderMember()) {
             // A member of an older version may return a snapshot that it started before this request. Read that
             // snapshot to the end, discard it, and request a second one, which is up to date.
             dataOf(calls, session).transferTo(OutputStream.nullOutputStream());
             MembersReply member = session.member;
-            session = await(calls.run(OperatorCalls.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
+            session = await(calls.run(MemberAdminClient.SNAPSHOT_TIMEOUT, () -> begin(calls, member)));
         }
         write(calls, session, session.member.list().kind(), out);
         calls.recordBackup(session.member.address(), out);
@@ -52,11 +52,11 @@ public final class BackupReceiver {
      * Downloads a group's backup from a host and writes it to {@code out}. Returns false if the host does not run the
      * group.
      */
-    static boolean receiveGroup(OperatorCalls calls, MembersReply host, String group, String kind, OutputStream out)
+    static boolean receiveGroup(MemberAdminClient calls, MembersReply host, String group, String kind, OutputStream out)
             throws IOException {
-        byte[] request = request(group, BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);
+        byte[] request = request(group, BackupSender.BEGIN, MemberAdminClient.SNAPSHOT_TIMEOUT);
         Optional<Session> session = await(calls.run(
-                OperatorCalls.SNAPSHOT_TIMEOUT,
+                MemberAdminClient.SNAPSHOT_TIMEOUT,
                 () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_BACKUP, request)
                         .thenApply(RpcCalls.decoding(
                                 host.address(),
@@ -69,7 +69,7 @@ public final class BackupReceiver {
         return session.isPresent();
     }
 
-    private static void write(OperatorCalls calls, Session session, String kind, OutputStream out) throws IOException {
+    private static void write(MemberAdminClient calls, Session session, String kind, OutputStream out) throws IOException {
         try {
             GroupBackupFormat.write(session.head.withKind(kind), dataOf(calls, session), entries -> {}, out);
         } catch (StorageException e) {
@@ -77,8 +77,8 @@ public final class BackupReceiver {
         }
     }
 
-    private static CompletableFuture<Session> begin(OperatorCalls calls, MembersReply member) {
-        byte[] request = request(null, BackupSender.BEGIN, OperatorCalls.SNAPSHOT_TIMEOUT);
+    private static CompletableFuture<Session> begin(MemberAdminClient calls, MembersReply member) {
+        byte[] request = request(null, BackupSender.BEGIN, MemberAdminClient.SNAPSHOT_TIMEOUT);
         return calls.callWhileAlive(member.clusterId(), member.address(), CallKind.BACKUP, request)
                 .thenApply(RpcCalls.decoding(member.address(), reply -> session(member, null, reply)));
     }
@@ -94,7 +94,7 @@ public final class BackupReceiver {
         return out.int64(number).int64(timeout.toNanos()).toByteArray();
     }
 
-    private static InputStream dataOf(OperatorCalls calls, Session session) {
+    private static InputStream dataOf(MemberAdminClient calls, Session session) {
         MembersReply member = session.member;
         byte[] request = request(session.group, session.number, PIECE_TIMEOUT);
         CallKind kind = session.group == null ? CallKind.BACKUP : CallKind.GROUP_BACKUP;

@@ -4,10 +4,10 @@ import dev.coracle.Member;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.route.HostedLeaderLocator;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocationResolver.Client {
     /** A validated location of the group, and the ID of the cluster of hosts that reported it. */
-    private record Place(long rootId, GroupRow row) {}
+    private record Place(long rootId, CatalogueGroupRecord row) {}
 
-    private final ExpectedGroup expected;
-    private final ClusterBinding cluster;
+    private final ExpectedGroupDescriptor expected;
+    private final ClientClusterBinding cluster;
     private final MonitoredPeerRegistry peers;
     private final GroupLocationResolver lookups;
 
@@ -44,11 +44,11 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
     private volatile boolean deleted;
 
     ClientGroupLocator(
-            ExpectedGroup expected,
-            ClusterBinding cluster,
+            ExpectedGroupDescriptor expected,
+            ClientClusterBinding cluster,
             MonitoredPeerRegistry peers,
             GroupLocationResolver lookups,
-            ParkedRequests parked) {
+            RequestRetryQueue parked) {
         super(expected.name(), peers.sender, parked);
         this.expected = expected;
         this.cluster = cluster;
@@ -67,7 +67,7 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
     }
 
     /** Returns whether the given group is a newer group with the same name as the one that this locator has located. */
-    boolean precedes(GroupRow row) {
+    boolean precedes(CatalogueGroupRecord row) {
         Place known = first;
         return known != null && known.rootId == cluster.id() && known.row.id() < row.id();
     }
@@ -102,7 +102,7 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
             park(attempt, noLeaderReason);
             return null;
         } else if (attempt.task() instanceof LocateGroupTask task) {
-            attempt.onReply(TaskCodec.result(task, VoidResult.DONE, ""), RawNode.NONE);
+            attempt.onReply(LeaderTaskCodec.result(task, VoidResult.DONE, ""), RawNode.NONE);
             return null;
         }
         return choose(attempt, nowNanos, known.row);

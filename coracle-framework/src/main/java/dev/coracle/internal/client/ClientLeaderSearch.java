@@ -1,9 +1,9 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.World;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.RpcCalls;
-import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
@@ -66,14 +66,14 @@ final class ClientLeaderSearch {
         }
     }
 
-    private final ClusterBinding cluster;
+    private final ClientClusterBinding cluster;
     private final Goal goal;
     private final long repliesBefore;
     private final CompletableFuture<MembersReply> result = new CompletableFuture<>();
     private final Map<String, Throwable> failures = new LinkedHashMap<>();
     private final Map<String, MembersReply> replies = new LinkedHashMap<>();
 
-    private ClientLeaderSearch(ClusterBinding cluster, Goal goal) {
+    private ClientLeaderSearch(ClientClusterBinding cluster, Goal goal) {
         this.cluster = cluster;
         this.goal = goal;
         this.repliesBefore = cluster.replyCount();
@@ -84,12 +84,12 @@ final class ClientLeaderSearch {
      *
      * @param suspects addresses that may be faulty; they are contacted last, in the given order
      */
-    static ClientLeaderSearch begin(ClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
+    static ClientLeaderSearch begin(ClientClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
         ClientLeaderSearch search = new ClientLeaderSearch(cluster, goal);
         List<String> order = cluster.addresses();
         order.sort(Comparator.comparing(cluster::hasPendingCall).thenComparingInt(suspects::indexOf));
         CompletableFuture<MembersReply> calls =
-                StaggeredCalls.first(worker, order, StaggeredCalls.STEP_NANOS, search::ask);
+                StaggeredFailoverCaller.first(worker, order, StaggeredFailoverCaller.STEP_NANOS, search::ask);
         var unused = calls.whenComplete((reply, error) -> {
             if (error == null) {
                 search.result.complete(reply);

@@ -2,8 +2,8 @@ package dev.coracle.internal.client;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
-import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.LeaderLocator;
 import dev.coracle.internal.route.MonitoredPeer;
@@ -12,7 +12,7 @@ import dev.coracle.internal.route.RequestDestination;
 import dev.coracle.internal.route.TargetMember;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcCalls;
-import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import java.util.ArrayList;
@@ -30,11 +30,11 @@ final class ClusterLeaderLocator implements LeaderLocator {
     /** The minimum time between two searches, however many requests are waiting. */
     private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final ClusterBinding cluster;
+    private final ClientClusterBinding cluster;
     private final MonitoredPeerRegistry peers;
     private final Clock clock;
     private final World.Worker worker;
-    private final ParkedRequests parked;
+    private final RequestRetryQueue parked;
     private final AtomicBoolean searchRequested = new AtomicBoolean();
 
     private volatile @Nullable Found current;
@@ -59,7 +59,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
     private long lastSearchNanos;
 
     ClusterLeaderLocator(
-            ClusterBinding cluster, MonitoredPeerRegistry peers, World.Worker worker, ParkedRequests parked) {
+            ClientClusterBinding cluster, MonitoredPeerRegistry peers, World.Worker worker, RequestRetryQueue parked) {
         this.cluster = cluster;
         this.peers = peers;
         this.worker = worker;
@@ -104,7 +104,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
     private void search() {
         long now = clock.nanoTime();
         if (peers.sender.hasStopped().getAsBoolean()
-                || now - lastSearchNanos < (searches.isEmpty() ? SEARCH_INTERVAL_NANOS : StaggeredCalls.STEP_NANOS)) {
+                || now - lastSearchNanos < (searches.isEmpty() ? SEARCH_INTERVAL_NANOS : StaggeredFailoverCaller.STEP_NANOS)) {
             return;
         }
         lastSearchNanos = now;

@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.membership.ReserveIdTask;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
@@ -60,10 +60,10 @@ final class ClusterProbe {
         }
         // Use a short timeout. The member's leader may be down, and a client that needs no cluster name should not be
         // delayed.
-        byte[] request = TaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
+        byte[] request = LeaderTaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
         return RpcCalls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
                 .thenApply(RpcCalls.decoding(address, reply -> {
-                    Failure refusal = TaskCodec.readFailure(new ByteReader(reply));
+                    Failure refusal = LeaderTaskCodec.readFailure(new ByteReader(reply));
                     return refusal == null ? "" : RefusalPhrase.clusterNameIn(refusal.text());
                 }))
                 .exceptionally(error -> "");

@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.rpc.CallKind;
@@ -64,7 +64,7 @@ final class GroupLocationResolver {
         void failed(Failure failure);
     }
 
-    private final ClusterBinding cluster;
+    private final ClientClusterBinding cluster;
     private final MonitoredPeerRegistry peers;
     private final Caller caller;
     private final Clock clock;
@@ -85,7 +85,7 @@ final class GroupLocationResolver {
      */
     private final List<String> suspects = new ArrayList<>();
 
-    GroupLocationResolver(ClusterBinding cluster, MonitoredPeerRegistry peers, Caller caller, World.Worker worker) {
+    GroupLocationResolver(ClientClusterBinding cluster, MonitoredPeerRegistry peers, Caller caller, World.Worker worker) {
         this.cluster = cluster;
         this.peers = peers;
         this.caller = caller;

@@ -4,24 +4,24 @@ import dev.coracle.Member;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.World;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.CodecTaskQueue;
-import dev.coracle.internal.request.LeaderRoute;
-import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestSubmitterContext;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.request.RequestTraces;
+import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
-import dev.coracle.internal.route.RemoteRoute;
-import dev.coracle.internal.route.SenderContext;
+import dev.coracle.internal.route.RemoteRequestRouter;
+import dev.coracle.internal.route.RequestSenderContext;
 import dev.coracle.internal.settings.GroupTypeSettings;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.RawNode;
 import java.lang.ref.WeakReference;
@@ -50,11 +50,11 @@ public final class GroupRouteCache {
     /** The client-side state for one group: its locator, its route and its pending requests. */
     public static final class Group {
         private final ClientGroupLocator locator;
-        private final RemoteRoute route;
+        private final RemoteRequestRouter route;
         private final PendingRequestTracker requests;
-        private final VersionGate gate;
+        private final CommandVersionGate gate;
 
-        private Group(ClientGroupLocator locator, RemoteRoute route, PendingRequestTracker requests, VersionGate gate) {
+        private Group(ClientGroupLocator locator, RemoteRequestRouter route, PendingRequestTracker requests, CommandVersionGate gate) {
             this.locator = locator;
             this.route = route;
             this.requests = requests;
@@ -69,7 +69,7 @@ public final class GroupRouteCache {
             return locator.isDeleted();
         }
 
-        public VersionGate gate() {
+        public CommandVersionGate gate() {
             return gate;
         }
 
@@ -79,8 +79,8 @@ public final class GroupRouteCache {
         }
     }
 
-    private record Origin(LeaderRoute route, ClientGroupLocator locator, CallbackDispatcher callbacks)
-            implements RequestOrigin {
+    private record Origin(LeaderRequestRouter route, ClientGroupLocator locator, CallbackDispatcher callbacks)
+            implements RequestSubmitterContext {
         @Override
         public <T extends @Nullable Object> RequestPromise<T> newPromise() {
             return callbacks.newPromise();
@@ -91,7 +91,7 @@ public final class GroupRouteCache {
             return locator.members().stream()
                     .filter(host -> hint == RawNode.NONE
                             ? host.role() == Member.Role.LEADER
-                            : host.id() == ReplicaRow.hostOf(hint))
+                            : host.id() == CatalogueReplicaRecord.hostOf(hint))
                     .findFirst()
                     .orElse(null);
         }
@@ -107,21 +107,21 @@ public final class GroupRouteCache {
         }
     }
 
-    private final ClientRequestOrigin root;
+    private final ClientRequestContext root;
     private final RequestTimer timer;
     private final Duration timeout;
     private final @Nullable RequestObserver observer;
     private final ByteBudget bytes;
-    private final ByteBudget calls = new ByteBudget(MAX_CALLS * RemoteRoute.Limit.CALL_UNITS);
+    private final ByteBudget calls = new ByteBudget(MAX_CALLS * RemoteRequestRouter.Limit.CALL_UNITS);
 
     /** The cached client-side state of each group. The map is its own lock. */
-    private final Map<ExpectedGroup, Group> groups = new LinkedHashMap<>();
+    private final Map<ExpectedGroupDescriptor, Group> groups = new LinkedHashMap<>();
 
     /**
      * Routes that were removed from the cache but may still be in use, and must be closed with the client. Guarded by
      * {@link #groups}.
      */
-    private final Deque<WeakReference<RemoteRoute>> former = new ArrayDeque<>();
+    private final Deque<WeakReference<RemoteRequestRouter>> former = new ArrayDeque<>();
 
     /**
      * Creates an empty cache.
@@ -129,7 +129,7 @@ public final class GroupRouteCache {
      * @param root the client's core, which has the route to the hosts' root group
      */
     public GroupRouteCache(
-            ClientRequestOrigin root,
+            ClientRequestContext root,
             World.Worker worker,
             long maxPendingBytes,
             Duration timeout,
@@ -150,10 +150,10 @@ public final class GroupRouteCache {
      * Returns the request tracker for an operator's requests to a group. An operator sends no commands, and so needs no
      * group type.
      */
-    PendingRequestTracker forOperator(GroupRow row) {
-        ExpectedGroup any = new ExpectedGroup(row.name(), row.traits().type(), ClusterKinds.NONE, "", 0);
+    PendingRequestTracker forOperator(CatalogueGroupRecord row) {
+        ExpectedGroupDescriptor any = new ExpectedGroupDescriptor(row.name(), row.traits().type(), ClusterKindMatcher.NONE, "", 0);
         synchronized (groups) {
-            return current(any, 0, RequestTraces.NONE, known -> known.precedes(row)).requests;
+            return current(any, 0, RequestTraceFactory.NONE, known -> known.precedes(row)).requests;
         }
     }
 
@@ -181,8 +181,8 @@ public final class GroupRouteCache {
     }
 
     private Group group(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards) {
-        ExpectedGroup expected = new ExpectedGroup(name, type.name(), type.template().kind, set, shards);
-        RequestTraces traces = new RequestTraces(type.template().requestObserverOr(observer), name);
+        ExpectedGroupDescriptor expected = new ExpectedGroupDescriptor(name, type.name(), type.template().kind, set, shards);
+        RequestTraceFactory traces = new RequestTraceFactory(type.template().requestObserverOr(observer), name);
         synchronized (groups) {
             return current(expected, type.template().maxEntryBytes, traces, known -> false);
         }
@@ -194,9 +194,9 @@ public final class GroupRouteCache {
      * with the same name.
      */
     private Group current(
-            ExpectedGroup expected,
+            ExpectedGroupDescriptor expected,
             long maxEntryBytes,
-            RequestTraces traces,
+            RequestTraceFactory traces,
             Predicate<ClientGroupLocator> isOutdated) {
         Group known = groups.get(expected);
         if (known == null || known.locator.isDeleted() || isOutdated.test(known.locator)) {
@@ -227,7 +227,7 @@ public final class GroupRouteCache {
      */
     private void retire(Group group) {
         for (int i = 0; i < 2 && !former.isEmpty(); i++) {
-            WeakReference<RemoteRoute> oldest = former.remove();
+            WeakReference<RemoteRequestRouter> oldest = former.remove();
             if (oldest.get() != null) {
                 former.add(oldest);
             }
@@ -235,23 +235,23 @@ public final class GroupRouteCache {
         former.add(new WeakReference<>(group.route));
     }
 
-    private Group newGroup(ExpectedGroup expected, long maxEntryBytes, RequestTraces traces) {
-        SenderContext sender = root.peers.sender;
-        ParkedRequests parked = new ParkedRequests();
+    private Group newGroup(ExpectedGroupDescriptor expected, long maxEntryBytes, RequestTraceFactory traces) {
+        RequestSenderContext sender = root.peers.sender;
+        RequestRetryQueue parked = new RequestRetryQueue();
         ClientGroupLocator locator = new ClientGroupLocator(expected, root.cluster(), root.peers, root.lookups, parked);
-        RemoteRoute route = new RemoteRoute(
+        RemoteRequestRouter route = new RemoteRequestRouter(
                 sender,
                 locator,
                 parked,
                 ResultDecoder.in(new CodecTaskQueue(sender.codecs(), timer), sender.clock()),
-                new RemoteRoute.Limit(calls.open(RemoteRoute.Limit.CALL_UNITS), expected.name()));
+                new RemoteRequestRouter.Limit(calls.open(RemoteRequestRouter.Limit.CALL_UNITS), expected.name()));
         PendingRequestTracker requests = new PendingRequestTracker(
                 new Origin(route, locator, root.callbacks),
                 Long.MAX_VALUE,
                 bytes.open(maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                 timeout,
                 traces);
-        return new Group(locator, route, requests, VersionGate.ofClient(route, root.cluster()::id));
+        return new Group(locator, route, requests, CommandVersionGate.ofClient(route, root.cluster()::id));
     }
 
     long nanoTime() {
@@ -262,13 +262,13 @@ public final class GroupRouteCache {
     public void close() {
         // Collect the routes before closing the root group's route. That route's timer may hold the only strong
         // reference to an evicted route that still has pending requests.
-        List<RemoteRoute> earlier = routes();
+        List<RemoteRequestRouter> earlier = routes();
         root.close();
         timer.close();
-        Stream.concat(earlier.stream(), routes().stream()).distinct().forEach(RemoteRoute::close);
+        Stream.concat(earlier.stream(), routes().stream()).distinct().forEach(RemoteRequestRouter::close);
     }
 
-    private List<RemoteRoute> routes() {
+    private List<RemoteRequestRouter> routes() {
         synchronized (groups) {
             return Stream.concat(
                             groups.values().stream().map(group -> group.route),

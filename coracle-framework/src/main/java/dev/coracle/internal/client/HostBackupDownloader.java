@@ -1,16 +1,16 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.CatalogueReply;
+import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.backup.ConsistentBackup;
-import dev.coracle.internal.backup.ConsistentBackupHosts;
+import dev.coracle.internal.backup.BackupHostGateway;
 import dev.coracle.internal.backup.ConsistentBackupRequest;
-import dev.coracle.internal.backup.GroupSelection;
+import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
@@ -38,7 +38,7 @@ public final class HostBackupDownloader {
     private static final String UNCONFIRMED =
             "the backup's list of groups is unconfirmed, since the hosts have no majority: it lacks any group that only the silent hosts know";
 
-    private final OperatorCalls calls;
+    private final MemberAdminClient calls;
     private final CatalogueState catalogue;
 
     /**
@@ -66,23 +66,23 @@ public final class HostBackupDownloader {
      *
      * @param number a random number that identifies this backup
      */
-    public HostBackupDownloader(OperatorCalls calls, long number) throws IOException {
+    public HostBackupDownloader(MemberAdminClient calls, long number) throws IOException {
         this.number = number;
         this.calls = calls;
-        CatalogueReply reply = read();
+        GroupCatalogueResponse reply = read();
         catalogue = reply.catalogue();
         needsCut = reply.needsCut();
         hosts.addAll(addresses.values());
     }
 
-    private CatalogueReply read() throws IOException {
+    private GroupCatalogueResponse read() throws IOException {
         Duration timeout = calls.timeout();
         MembersReply found = await("finding a host", calls.run(timeout, calls::find));
         addresses.clear();
         addresses.put(idOf(found), found.address());
         found.list().members().forEach(host -> addresses.putIfAbsent(host.id(), host.address()));
         if (unconfirmed || !found.knowsLeader()) {
-            LocalCatalogueSurvey known = LocalCatalogueSurvey.ask(calls, found, addresses);
+            HostCatalogueCopies known = HostCatalogueCopies.ask(calls, found, addresses);
             CatalogueState latest = known.latest();
             if (latest != null && (unconfirmed || !known.majorityRuns())) {
                 return acceptUnconfirmed(latest);
@@ -93,7 +93,7 @@ public final class HostBackupDownloader {
         } catch (IOException e) {
             // Fall back to the hosts' local catalogues. The hosts may have just lost their leader, or be partitioned
             // from each other.
-            LocalCatalogueSurvey known = LocalCatalogueSurvey.ask(calls, found, addresses);
+            HostCatalogueCopies known = HostCatalogueCopies.ask(calls, found, addresses);
             CatalogueState latest = known.latest();
             if (latest == null || (known.majorityRuns() && found.knowsLeader())) {
                 throw e;
@@ -102,9 +102,9 @@ public final class HostBackupDownloader {
         }
     }
 
-    private CatalogueReply acceptUnconfirmed(CatalogueState latest) {
+    private GroupCatalogueResponse acceptUnconfirmed(CatalogueState latest) {
         unconfirmed = true;
-        return new CatalogueReply(latest, true);
+        return new GroupCatalogueResponse(latest, true);
     }
 
     /** Returns warnings about the backup that was written, one sentence per element. */
@@ -114,15 +114,15 @@ public final class HostBackupDownloader {
                 : List.of();
     }
 
-    private CatalogueReply readConfirmed(MembersReply found) throws IOException {
+    private GroupCatalogueResponse readConfirmed(MembersReply found) throws IOException {
         Duration timeout = calls.timeout();
-        byte[] request = CatalogueReply.request(RetryingRequest.forwardedTimeout(timeout.toNanos()));
+        byte[] request = GroupCatalogueResponse.request(RetryingRequest.forwardedTimeout(timeout.toNanos()));
         return await(
                 "reading the list of groups",
                 calls.run(
                         timeout,
                         () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
-                                .thenApply(RpcCalls.decoding(found.address(), CatalogueReply::decode))));
+                                .thenApply(RpcCalls.decoding(found.address(), GroupCatalogueResponse::decode))));
     }
 
     /**
@@ -150,7 +150,7 @@ public final class HostBackupDownloader {
         }
     }
 
-    public void write(GroupSelection selection, OutputStream out) throws IOException {
+    public void write(BackupGroupFilter selection, OutputStream out) throws IOException {
         try {
             if (needsCut) {
                 new ConsistentBackup(new Remote(), catalogue, selection, number).write(out);
@@ -168,7 +168,7 @@ public final class HostBackupDownloader {
     public void writeGroup(String group, OutputStream out) throws IOException {
         try {
             if (needsCut && catalogue.group(group) != null) {
-                new ConsistentBackup(new Remote(), catalogue, GroupSelection.of(List.of(group)), number)
+                new ConsistentBackup(new Remote(), catalogue, BackupGroupFilter.of(List.of(group)), number)
                         .writeGroup(out);
             } else {
                 fetchGroup(group, out);
@@ -178,7 +178,7 @@ public final class HostBackupDownloader {
         }
     }
 
-    private final class Remote implements ConsistentBackupHosts {
+    private final class Remote implements BackupHostGateway {
         /**
          * The result of the first contact with each host. It is cached, so that an unresponsive host costs only one
          * timeout.
@@ -222,7 +222,7 @@ public final class HostBackupDownloader {
 
         private CompletableFuture<byte[]> call(MembersReply host, ConsistentBackupRequest request) {
             return calls.run(
-                    OperatorCalls.SNAPSHOT_TIMEOUT,
+                    MemberAdminClient.SNAPSHOT_TIMEOUT,
                     () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode())
                             .exceptionallyCompose(error -> {
                                 if (!RpcCalls.isUnknownKind(CallKind.GROUP_CUT, RpcCalls.text(error))) {
@@ -270,7 +270,7 @@ public final class HostBackupDownloader {
      * on another host, because taking the snapshot may be what crashed the replica.
      */
     private void fetchGroup(String group, OutputStream out) throws IOException {
-        GroupRow row = catalogue.group(group);
+        CatalogueGroupRecord row = catalogue.group(group);
         if (row == null) {
             throw new IOException(
                     "there is no group \"" + group + "\"; the name of a shard ends with its number, as in carts/0");
@@ -307,7 +307,7 @@ public final class HostBackupDownloader {
      * Fails if the group was deleted during the backup. The host may then have sent a new group with the same name,
      * whose type may differ from the type recorded in the backup.
      */
-    private void requireNoSuccessor(MembersReply host, GroupRow row) throws IOException {
+    private void requireNoSuccessor(MembersReply host, CatalogueGroupRecord row) throws IOException {
         byte[] request = GroupLocations.request(List.of(row.name()));
         GroupLocations reply = SnapshotDownloadStream.await(calls.run(
                 calls.timeout(),

@@ -6,7 +6,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.effects.leader.EffectReportCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RecoverGroupResponse;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Sends an operator's requests that manage groups and the placement of their replicas. Requests go to the root group's
  * leader if there is one, because that host plans the placement.
  */
-public record PlacementClient(OperatorCalls calls) {
+public record PlacementClient(MemberAdminClient calls) {
     public CompletableFuture<PlacementStatus> status() {
         return call(CallKind.PLACEMENT, new ByteWriter(), PlacementStatusCodec::decode);
     }
@@ -110,7 +110,7 @@ public record PlacementClient(OperatorCalls calls) {
                                         : kind == CallKind.CANCEL_MOVE
                                                 ? ", which cannot cancel a move"
                                                 : ", which has all groups on all hosts"))
-                        : OperatorCalls.asIoException(error)));
+                        : MemberAdminClient.asIoException(error)));
     }
 
     private CompletableFuture<MembersReply> preferLeader(MembersReply found) {

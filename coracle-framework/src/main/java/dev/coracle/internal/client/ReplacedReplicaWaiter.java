@@ -4,7 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.RpcCalls;
@@ -18,17 +18,17 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * Waits for the old replicas that a {@link LiveRestore} replaces to stop. An old replica keeps serving queries until
+ * Waits for the old replicas that a {@link OnlineRestoreClient} replaces to stop. An old replica keeps serving queries until
  * its host learns of the restore. Blocks the calling thread.
  */
 final class ReplacedReplicaWaiter {
-    private final OperatorCalls calls;
+    private final MemberAdminClient calls;
     private final MembersReply hosts;
 
     /** For each host ID, the restored groups that replace a replica on that host. */
     private final Map<Long, List<GroupRestorePlan>> byHost = new TreeMap<>();
 
-    ReplacedReplicaWaiter(OperatorCalls calls, MembersReply hosts) {
+    ReplacedReplicaWaiter(MemberAdminClient calls, MembersReply hosts) {
         this.calls = calls;
         this.hosts = hosts;
     }

@@ -8,7 +8,7 @@ import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
-import dev.coracle.internal.client.ClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcCalls;
 import java.io.IOException;
@@ -24,13 +24,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the first term of each group that a {@link LiveRestore} restores. Event IDs contain the term and must keep
+ * Chooses the first term of each group that a {@link OnlineRestoreClient} restores. Event IDs contain the term and must keep
  * increasing, so the new term must exceed every term of the group that is replaced. The term is also at least the
  * current time in milliseconds on the hosts' clocks, which covers a deleted group whose terms are no longer known.
  * Blocks the calling thread.
  */
 final class RestoreTermChooser {
-    private final OperatorCalls calls;
+    private final MemberAdminClient calls;
     private final MembersReply hosts;
     private final World world;
 
@@ -42,7 +42,7 @@ final class RestoreTermChooser {
     /** How far the median of the hosts' clocks is ahead of this machine's. */
     private long aheadMillis;
 
-    RestoreTermChooser(OperatorCalls calls, MembersReply hosts, World world) {
+    RestoreTermChooser(MemberAdminClient calls, MembersReply hosts, World world) {
         this.calls = calls;
         this.hosts = hosts;
         this.world = world;

@@ -3,7 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.backup.RestoredLog;
+import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.state.SnapshotHeader;
@@ -16,7 +16,7 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 
 /** Uploads the snapshot and log of one restored group to its host, in chunks. Blocks the calling thread. */
-final class RestoredLogSender implements RestoredLog.Snapshots, GroupBackupFormat.EntrySink {
+final class RestoredLogSender implements RestoredLogSummary.Snapshots, GroupBackupFormat.EntrySink {
     private static final int PIECE_BYTES = 256 << 10;
 
     /** Sends one request to the host and waits until it has succeeded. */

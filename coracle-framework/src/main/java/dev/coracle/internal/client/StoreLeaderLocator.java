@@ -1,6 +1,6 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.LeaderLocator;
 import dev.coracle.internal.route.RequestDestination;
@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * Locates the leader for a store's client. Delegates to one of two locators, depending on whether the cluster consists
  * of standalone members or of hosts.
  */
-record StoreLeaderLocator(ClusterBinding cluster, LeaderLocator members, LeaderLocator group) implements LeaderLocator {
+record StoreLeaderLocator(ClientClusterBinding cluster, LeaderLocator members, LeaderLocator group) implements LeaderLocator {
     /** The store's group on hosts. Its name, type and kind are all the same string. */
-    static final ExpectedGroup GROUP =
-            new ExpectedGroup(ClusterKinds.STORE, ClusterKinds.STORE, ClusterKinds.STORE, "", 0);
+    static final ExpectedGroupDescriptor GROUP =
+            new ExpectedGroupDescriptor(ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, "", 0);
 
     private boolean isHosted() {
-        return cluster.kind().equals(ClusterKinds.HOST);
+        return cluster.kind().equals(ClusterKindMatcher.HOST);
     }
 
     @Override

@@ -8,19 +8,19 @@ import dev.coracle.SessionId;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.SessionReply;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.request.SessionCommandCallback;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.NativeLogFormat;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
             Codec<C> commands,
             Codec<R> results,
             Consumer<? super C> check,
-            Function<C, CommandRequirements> needs,
+            Function<C, CommandAppendPreconditions> needs,
             LogFormat format,
             Supplier<Long> nonces,
             int maxEntryBytes,
@@ -60,9 +60,9 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     private final Options<C, R> options;
     private final PendingRequestTracker requests;
-    private final VersionGate gate;
+    private final CommandVersionGate gate;
 
-    public CommandSender(Options<C, R> options, PendingRequestTracker requests, VersionGate gate) {
+    public CommandSender(Options<C, R> options, PendingRequestTracker requests, CommandVersionGate gate) {
         this.options = options;
         this.requests = requests;
         this.gate = gate;
@@ -87,7 +87,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
      * callback executor, and must not block.
      */
     public void proposeOwn(C command, Reply<R> reply) {
-        CommandRequirements needed = options.needs.apply(command);
+        CommandAppendPreconditions needed = options.needs.apply(command);
         byte[] data = options.format.wrap(options.commands.encode(command));
         long deadlineNanos = requests.deadline(timeout());
         gate.pass(
@@ -103,13 +103,13 @@ public final class CommandSender<C, R extends @Nullable Object> {
 
     /** Encodes and validates a command, then sends its task to the leader. */
     private <T extends @Nullable Object> CompletableFuture<T> send(
-            C command, Duration timeout, BiFunction<byte[], CommandRequirements, LeaderTask<T>> task) {
+            C command, Duration timeout, BiFunction<byte[], CommandAppendPreconditions, LeaderTask<T>> task) {
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
             return requests.failed(RequestObserver.Kind.COMMAND, requests.exception(refusal));
         }
-        CommandRequirements needed = options.needs.apply(command);
+        CommandAppendPreconditions needed = options.needs.apply(command);
         return send(task.apply(options.format.wrap(bytes), needed), needed, bytes.length, timeout);
     }
 
@@ -127,13 +127,13 @@ public final class CommandSender<C, R extends @Nullable Object> {
         if (refusal != null) {
             return requests.failed(RequestObserver.Kind.COMMAND, requests.exception(refusal));
         }
-        CommandRequirements needed = options.needs.apply(command).withKey();
-        byte[] data = new EffectEntry.Keyed(0, key, bytes).encode();
-        return send(new KeyedProposeTask<>(data, needed, options.results), needed, data.length, timeout);
+        CommandAppendPreconditions needed = options.needs.apply(command).withKey();
+        byte[] data = new EffectLogEntry.Keyed(0, key, bytes).encode();
+        return send(new IdempotentProposeTask<>(data, needed, options.results), needed, data.length, timeout);
     }
 
     private <T extends @Nullable Object> CompletableFuture<T> send(
-            LeaderTask<T> proposal, CommandRequirements needed, int bytes, Duration timeout) {
+            LeaderTask<T> proposal, CommandAppendPreconditions needed, int bytes, Duration timeout) {
         if (needed.version().isNone()) {
             return requests.send(requests.route(), proposal, bytes, timeout);
         }
@@ -154,7 +154,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         return query(requests.route(), query, timeout, mayWait);
     }
 
-    public CompletableFuture<R> query(LeaderRoute route, C query, Duration timeout, boolean mayWait) {
+    public CompletableFuture<R> query(LeaderRequestRouter route, C query, Duration timeout, boolean mayWait) {
         byte[] bytes = options.commands.encode(query);
         return bytes.length > options.maxEntryBytes
                 ? requests.failed(RequestObserver.Kind.QUERY, requests.exception(tooLarge("command", bytes.length)))
@@ -207,12 +207,12 @@ public final class CommandSender<C, R extends @Nullable Object> {
     // ---- sessions
 
     /** Opens a client session. The future completes with the object that {@code handle} creates for the new session. */
-    public <T> CompletableFuture<T> openSession(Function<SessionWindow, T> handle) {
+    public <T> CompletableFuture<T> openSession(Function<SessionSequenceWindow, T> handle) {
         RequestPromise<T> promise = requests.newPromise();
         PendingRequestTracker.Request<T> pending = requests.newCommand(promise, 0);
         if (pending.tryAdmit()) {
             Reply<SessionId> opened =
-                    ReplyCallbacks.onDone(pending, id -> pending.done(handle.apply(SessionWindow.opened(id))));
+                    ReplyCallbacks.onDone(pending, id -> pending.done(handle.apply(SessionSequenceWindow.opened(id))));
             new RetryingRequest<>(
                             requests.route(),
                             new OpenSessionTask(options.nonces.get()),
@@ -233,14 +233,14 @@ public final class CommandSender<C, R extends @Nullable Object> {
      *
      * @param window assigns the sequence number, but only after the command has been validated and admitted
      */
-    public CompletableFuture<R> propose(C command, Duration timeout, SessionWindow window) {
+    public CompletableFuture<R> propose(C command, Duration timeout, SessionSequenceWindow window) {
         byte[] bytes = options.commands.encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal != null) {
             return requests.failed(
                     RequestObserver.Kind.COMMAND, requests.exception(refusal, window.mayBeUsed(window.next())));
         }
-        CommandRequirements needed = options.needs.apply(command);
+        CommandAppendPreconditions needed = options.needs.apply(command);
         long deadlineNanos = requests.deadline(timeout);
         RequestPromise<R> promise = requests.newPromise();
         PendingRequestTracker.Request<R> pending = requests.newCommand(promise, bytes.length);
@@ -251,7 +251,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                     requests.exception(overload == null ? WINDOW_FULL : overload, window.mayBeUsed(window.next())));
             return promise;
         }
-        Reply<R> reply = new SessionReply<>() {
+        Reply<R> reply = new SessionCommandCallback<>() {
             @Override
             public void done(R result) {
                 window.release(numbered.sequence(), true);

@@ -9,8 +9,8 @@ import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.LenientResultDecoder;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.SessionReply;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.request.SessionCommandCallback;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -22,10 +22,10 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
     /** The encoded command, including its envelope. */
     public final byte[] data;
 
-    final CommandRequirements needed;
+    final CommandAppendPreconditions needed;
     final Codec<R> results;
 
-    CommandTask(byte[] data, CommandRequirements needed, Codec<R> results) {
+    CommandTask(byte[] data, CommandAppendPreconditions needed, Codec<R> results) {
         this.needed = needed;
         this.data = data;
         this.results = results;
@@ -69,7 +69,7 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
             // Any other refusal by the session proves that no attempt was applied. An expired session does not, because
             // it has no record of earlier attempts.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
-                SessionReply.refuse(reply, failure);
+                SessionCommandCallback.refuse(reply, failure);
             } else {
                 reply.failed(failure);
             }

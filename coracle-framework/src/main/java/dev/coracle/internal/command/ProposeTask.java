@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R> {
     /** Creates the task for a command that requires no particular cluster version. */
     public ProposeTask(byte[] data, Codec<R> results) {
-        this(data, CommandRequirements.USUAL, results);
+        this(data, CommandAppendPreconditions.USUAL, results);
     }
 
     /**
@@ -20,7 +20,7 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
      *
      * @param data the encoded command, including its envelope
      */
-    public ProposeTask(byte[] data, CommandRequirements needed, Codec<R> results) {
+    public ProposeTask(byte[] data, CommandAppendPreconditions needed, Codec<R> results) {
         super(data, needed, results);
     }
 

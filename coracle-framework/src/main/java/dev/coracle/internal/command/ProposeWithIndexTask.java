@@ -8,9 +8,9 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Replicates a command and also returns its log index. */
 public record ProposeWithIndexTask<R extends @Nullable Object>(
-        byte[] data, CommandRequirements needed, Codec<R> results) implements LeaderTask<Applied<R>> {
+        byte[] data, CommandAppendPreconditions needed, Codec<R> results) implements LeaderTask<Applied<R>> {
     @Override
     public CallKind kind() {
         return CallKind.PROPOSE_WITH_INDEX;
@@ -66,7 +66,7 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(
     @Override
     public void writeResult(Applied<R> applied, ByteWriter out) {
         out.int64(applied.index());
-        TaskCodec.writeResult(applied.result(), results, out);
+        LeaderTaskCodec.writeResult(applied.result(), results, out);
     }
 
     @Override
@@ -76,6 +76,6 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(
 
     @Override
     public Applied<R> readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
-        return new Applied<>(in.int64("index"), TaskCodec.readResult(in, results, written));
+        return new Applied<>(in.int64("index"), LeaderTaskCodec.readResult(in, results, written));
     }
 }

@@ -12,8 +12,8 @@ import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.LeaderRoute;
-import dev.coracle.internal.request.LongPollReply;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.LongPollResponseCallback;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -52,7 +52,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
 
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final RaftNodeHolder node;
     private final long hangNanos;
 
@@ -92,7 +92,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     public QueryRunner(
-            StateMachine<C, R> machine, Codec<C> commands, LeaderRoute route, RaftNodeHolder node, long electionNanos) {
+            StateMachine<C, R> machine, Codec<C> commands, LeaderRequestRouter route, RaftNodeHolder node, long electionNanos) {
         this.machine = machine;
         this.commands = commands;
         this.route = route;
@@ -184,7 +184,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             }
         });
         scheduleCheck();
-        if (reply instanceof LongPollReply remote) {
+        if (reply instanceof LongPollResponseCallback remote) {
             remote.waits();
         }
     }

@@ -2,7 +2,7 @@ package dev.coracle.internal.command;
 
 import dev.coracle.RaftException;
 import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryingRequest;
@@ -21,7 +21,7 @@ final class ResultMappingCall<R extends @Nullable Object, T extends @Nullable Ob
     private final RetryingRequest<R> attempt;
 
     ResultMappingCall(
-            LeaderRoute route,
+            LeaderRequestRouter route,
             LeaderTask<R> task,
             long deadlineNanos,
             Function<R, T> reader,

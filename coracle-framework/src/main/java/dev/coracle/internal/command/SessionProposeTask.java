@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +15,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
      *
      * @param data the encoded command, including its session envelope
      */
-    public SessionProposeTask(byte[] data, CommandRequirements needed, Codec<R> results) {
+    public SessionProposeTask(byte[] data, CommandAppendPreconditions needed, Codec<R> results) {
         super(data, needed, results);
     }
 

@@ -6,7 +6,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import org.jspecify.annotations.Nullable;
 
 /** A task whose result comes from the state machine and is encoded with the application's codec. */
@@ -15,7 +15,7 @@ interface StateMachineTask<R extends @Nullable Object> extends LeaderTask<R> {
 
     @Override
     default void writeResult(R result, ByteWriter out) {
-        TaskCodec.writeResult(result, results(), out);
+        LeaderTaskCodec.writeResult(result, results(), out);
     }
 
     @Override
@@ -25,6 +25,6 @@ interface StateMachineTask<R extends @Nullable Object> extends LeaderTask<R> {
 
     @Override
     default R readResult(ByteReader in, @Nullable CodecSchema written) throws MalformedException {
-        return TaskCodec.readResult(in, results(), written);
+        return LeaderTaskCodec.readResult(in, results(), written);
     }
 }

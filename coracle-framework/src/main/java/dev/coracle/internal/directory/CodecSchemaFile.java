@@ -71,7 +71,7 @@ public final class CodecSchemaFile {
 
     /**
      * Checks the application's codecs against the stored schema, and throws if they would misread the directory's data.
-     * Must be called before this start is recorded in the {@link StartHistory}.
+     * Must be called before this start is recorded in the {@link NodeStartHistory}.
      */
     public void check(MemberConfiguration<?, ?, ?> settings) throws StartException, StorageException {
         if (settings.inMemory) {
@@ -96,7 +96,7 @@ public final class CodecSchemaFile {
                 beforeRollback = SchemaCompatibilityChecker.removesAny(stored, shape) ? stored : null;
             }
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("read", path, e);
+            throw ClusterIdentityFile.ioFailure("read", path, e);
         }
         changed = shape;
     }
@@ -144,7 +144,7 @@ public final class CodecSchemaFile {
         if (shape.id().equals(settings.acceptCodecShape)) {
             LOG.warn("{} accepts these changes, and can be removed now: {}", setting, text);
         } else if (changes.stream().noneMatch(SchemaCompatibilityChecker.Change::moved)
-                && StartHistory.wasLastWrittenByOlderVersion(disk, directory.path())) {
+                && NodeStartHistory.wasLastWrittenByOlderVersion(disk, directory.path())) {
             // Only warn, because the stored schema may be outdated: an older Coracle release, which does not update the
             // file, has run here since it was written.
             LOG.warn(

@@ -40,13 +40,13 @@ public final class DataDirectory implements AutoCloseable {
     /** The directory's file locks. Guarded by {@code this}. */
     private final @Nullable DirectoryLocks locks;
 
-    private final StartRecorder starts;
+    private final NodeStartRecorder starts;
 
     /**
      * The contents of the cluster file, or null if there is none. Written while holding {@code this}. Volatile, so that
      * requests can read it without waiting for a hanging disk.
      */
-    private volatile @Nullable ClusterFile file;
+    private volatile @Nullable ClusterIdentityFile file;
 
     /** The marker file that exists while this member is a learner that has asked to be promoted to a voter. */
     private final MarkerFile awaitsVote;
@@ -95,13 +95,13 @@ public final class DataDirectory implements AutoCloseable {
             String logName,
             @Nullable DataSubdirectories parts,
             @Nullable DirectoryLocks locks,
-            @Nullable ClusterFile file) {
+            @Nullable ClusterIdentityFile file) {
         this.disk = disk;
         this.path = path;
         this.logName = logName;
         this.parts = parts;
         this.locks = locks;
-        starts = new StartRecorder(disk, path);
+        starts = new NodeStartRecorder(disk, path);
         this.file = file;
         awaitsVote = new MarkerFile(disk, path, "awaits-vote");
         awaitsCopies = new MarkerFile(disk, path, "awaits-copies");
@@ -145,7 +145,7 @@ public final class DataDirectory implements AutoCloseable {
             DataSubdirectories parts = new DataSubdirectories(disk, path, logName, isHost);
             parts.checkLinks();
             DataDirectory directory =
-                    new DataDirectory(disk, path, logName, parts, locks, ClusterFile.read(disk, path));
+                    new DataDirectory(disk, path, logName, parts, locks, ClusterIdentityFile.read(disk, path));
             directory.readMarkers(disk);
             done = true;
             return directory;
@@ -174,7 +174,7 @@ public final class DataDirectory implements AutoCloseable {
                 storage.syncDirectory(path);
             }
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", path, e);
+            throw ClusterIdentityFile.ioFailure("list", path, e);
         }
         if (file != null && isRestoring()) {
             // A restore crashed right after writing the cluster file. Make that file durable before removing the
@@ -214,22 +214,22 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Returns the cluster file, or null if the directory holds no member. */
-    public @Nullable ClusterFile file() {
+    public @Nullable ClusterIdentityFile file() {
         return file;
     }
 
     /** Returns the cluster file. The directory must hold a member. */
-    public ClusterFile member() {
+    public ClusterIdentityFile member() {
         return Objects.requireNonNull(file);
     }
 
     /** An update of the cluster file. */
     public interface Change {
-        ClusterFile of(ClusterFile file);
+        ClusterIdentityFile of(ClusterIdentityFile file);
     }
 
     /** Replaces the cluster file durably. If a restore is in progress, this also marks the restore as complete. */
-    public synchronized void setClusterFile(ClusterFile newFile) throws StorageException {
+    public synchronized void setClusterFile(ClusterIdentityFile newFile) throws StorageException {
         requireOpen();
         if (!newFile.equals(file)) {
             if (disk != null) {
@@ -247,12 +247,12 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Updates the cluster file durably and returns the result. */
-    public synchronized ClusterFile change(Change change) throws StorageException {
-        ClusterFile current = file;
+    public synchronized ClusterIdentityFile change(Change change) throws StorageException {
+        ClusterIdentityFile current = file;
         if (current == null) {
             throw new IllegalStateException("an empty directory cannot be changed");
         }
-        ClusterFile changed = change.of(current);
+        ClusterIdentityFile changed = change.of(current);
         setClusterFile(changed);
         return changed;
     }
@@ -260,7 +260,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Durably raises the lowest version that may run in this directory. */
     public synchronized void raiseFloor(CompatibilityVersion floor) throws StorageException {
         requireOpen();
-        ClusterFile raised = member().withFloor(floor);
+        ClusterIdentityFile raised = member().withFloor(floor);
         if (disk != null) {
             // Write the file even if nothing changes, because an earlier process may have crashed before its write was
             // durable.

@@ -2,7 +2,7 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
-import dev.coracle.internal.checkpoint.WorkingDirectory;
+import dev.coracle.internal.checkpoint.StateMachineWorkingDirectory;
 import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
@@ -62,21 +62,21 @@ final class DataSubdirectories {
                 disk.realPath(path.resolve(name));
             }
             for (String name :
-                    List.of(ClusterFile.NAME, CodecSchemaFile.NAME, StartHistory.NAME, logName + SYNCED_SUFFIX)) {
+                    List.of(ClusterIdentityFile.NAME, CodecSchemaFile.NAME, NodeStartHistory.NAME, logName + SYNCED_SUFFIX)) {
                 Path file = path.resolve(name);
                 if (disk.exists(disk.realPath(file)) && disk.attributes(file).kind() == Disk.Attributes.Kind.OTHER) {
                     LOG.warn("{} is a link, which the member may replace by a file: link only directories", file);
                 }
             }
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("use", path, e);
+            throw ClusterIdentityFile.ioFailure("use", path, e);
         }
     }
 
     long usableBytes() {
         try {
             long least = disk.usableSpace(path);
-            for (String name : withHostParts(logName, SNAPSHOTS, CheckpointDirectories.NAME, WorkingDirectory.NAME)) {
+            for (String name : withHostParts(logName, SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)) {
                 if (disk.exists(path.resolve(name))) {
                     least = Math.min(least, disk.usableSpace(path.resolve(name)));
                 }
@@ -89,9 +89,9 @@ final class DataSubdirectories {
 
     boolean holdsFormerMember() throws StorageException {
         try {
-            return disk.list(path).stream().anyMatch(name -> name.startsWith(ClusterFile.NAME + LEFT));
+            return disk.list(path).stream().anyMatch(name -> name.startsWith(ClusterIdentityFile.NAME + LEFT));
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", path, e);
+            throw ClusterIdentityFile.ioFailure("list", path, e);
         }
     }
 
@@ -100,7 +100,7 @@ final class DataSubdirectories {
             return Directories.contents(disk, path.resolve(SNAPSHOTS)).stream()
                     .anyMatch(name -> name.endsWith(".snap"));
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", path.resolve(SNAPSHOTS), e);
+            throw ClusterIdentityFile.ioFailure("list", path.resolve(SNAPSHOTS), e);
         }
     }
 
@@ -125,7 +125,7 @@ final class DataSubdirectories {
         try {
             return Directories.contents(disk, directory).stream().anyMatch(name -> !name.endsWith(TEMPORARY_SUFFIX));
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("list", directory, e);
+            throw ClusterIdentityFile.ioFailure("list", directory, e);
         }
     }
 
@@ -143,15 +143,15 @@ final class DataSubdirectories {
             }
             disk.syncDirectory(path);
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("delete an unfinished restore in", path, e);
+            throw ClusterIdentityFile.ioFailure("delete an unfinished restore in", path, e);
         }
     }
 
     void setAside(long id) throws StorageException {
         String suffix = LEFT + Long.toUnsignedString(id);
-        List<String> files = List.of(StartHistory.NAME, ClusterFile.NAME);
+        List<String> files = List.of(NodeStartHistory.NAME, ClusterIdentityFile.NAME);
         for (String name : withHostParts(
-                WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, StartHistory.NAME, ClusterFile.NAME)) {
+                WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, NodeStartHistory.NAME, ClusterIdentityFile.NAME)) {
             Path from = path.resolve(name);
             try {
                 if (disk.exists(from)) {
@@ -170,7 +170,7 @@ final class DataSubdirectories {
                 }
                 disk.syncDirectory(path);
             } catch (IOException e) {
-                throw ClusterFile.ioFailure("rename", from, e);
+                throw ClusterIdentityFile.ioFailure("rename", from, e);
             }
         }
     }
@@ -179,7 +179,7 @@ final class DataSubdirectories {
     private List<Path> linkTargets() throws IOException {
         List<Path> targets = new ArrayList<>();
         for (String name :
-                withHostParts(WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, WorkingDirectory.NAME)) {
+                withHostParts(WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)) {
             Path part = path.resolve(name);
             if (disk.exists(part) && disk.attributes(part).kind() == Disk.Attributes.Kind.OTHER) {
                 targets.add(disk.realPath(part));

@@ -2,7 +2,7 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
-import dev.coracle.internal.checkpoint.WorkingDirectory;
+import dev.coracle.internal.checkpoint.StateMachineWorkingDirectory;
 import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
@@ -33,7 +33,7 @@ final class DirectoryLocks {
             disk.createDurably(path);
             held.add(lock(disk, path, LOCK));
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("use", path, e);
+            throw ClusterIdentityFile.ioFailure("use", path, e);
         }
     }
 
@@ -48,7 +48,7 @@ final class DirectoryLocks {
         // Snapshots and checkpoints may share a directory.
         Set<Object> locked = new HashSet<>();
         for (String name : onDisk
-                ? List.of(DataSubdirectories.SNAPSHOTS, CheckpointDirectories.NAME, WorkingDirectory.NAME)
+                ? List.of(DataSubdirectories.SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)
                 : List.of(DataSubdirectories.SNAPSHOTS)) {
             Path part = path.resolve(name);
             try {
@@ -61,7 +61,7 @@ final class DirectoryLocks {
                     held.add(held.size() - 1, lock(disk, part, Directories.LOCK));
                 }
             } catch (IOException e) {
-                throw ClusterFile.ioFailure("use", part, e);
+                throw ClusterIdentityFile.ioFailure("use", part, e);
             }
         }
     }

@@ -5,8 +5,8 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.NativeLogFormat;
@@ -34,13 +34,13 @@ import java.util.List;
  */
 public final class HostDirectoryReader {
     private final Path directory;
-    private final ClusterFile file;
+    private final ClusterIdentityFile file;
     private final HostContents contents;
     private final LogContents root;
     private final GroupCatalogue catalogue = new GroupCatalogue();
     private CompatibilityVersion required;
 
-    private HostDirectoryReader(Path directory, ClusterFile file, HostContents contents) throws StorageException {
+    private HostDirectoryReader(Path directory, ClusterIdentityFile file, HostContents contents) throws StorageException {
         this.directory = directory;
         this.file = file;
         this.contents = contents;
@@ -54,15 +54,15 @@ public final class HostDirectoryReader {
      * @throws StorageException if the shared log or the root group is corrupt, or the cluster file is missing
      */
     public static HostDirectoryReader read(Disk disk, Path directory) throws StorageException {
-        ClusterFile file = ClusterFile.read(disk, directory);
+        ClusterIdentityFile file = ClusterIdentityFile.read(disk, directory);
         if (file == null) {
-            throw new StorageException(directory + " holds no host: there is no file " + ClusterFile.NAME);
+            throw new StorageException(directory + " holds no host: there is no file " + ClusterIdentityFile.NAME);
         }
         HostDirectoryReader host = new HostDirectoryReader(directory, file, HostContents.read(disk, directory));
         try {
             host.replay(disk);
         } catch (IOException e) {
-            throw ClusterFile.ioFailure("read the root group in", directory, e);
+            throw ClusterIdentityFile.ioFailure("read the root group in", directory, e);
         }
         return host;
     }
@@ -106,7 +106,7 @@ public final class HostDirectoryReader {
         }
     }
 
-    public ClusterFile file() {
+    public ClusterIdentityFile file() {
         return file;
     }
 
@@ -133,14 +133,14 @@ public final class HostDirectoryReader {
     /** Returns the names of the groups that have a replica on this host, in order of creation. */
     public List<String> groups() {
         return catalogue().groupsOn(file.id()).stream()
-                .sorted(Comparator.comparingLong(GroupRow::id))
-                .map(GroupRow::name)
+                .sorted(Comparator.comparingLong(CatalogueGroupRecord::id))
+                .map(CatalogueGroupRecord::name)
                 .toList();
     }
 
     /** Returns the catalogue row of one of the {@link #groups}. */
-    public GroupRow row(String group) {
-        GroupRow row = catalogue().group(group);
+    public CatalogueGroupRecord row(String group) {
+        CatalogueGroupRecord row = catalogue().group(group);
         if (row == null) {
             throw new IllegalArgumentException(noSuchGroup(group));
         }
@@ -148,8 +148,8 @@ public final class HostDirectoryReader {
     }
 
     /** Returns this host's replica of one of the {@link #groups}. */
-    public ReplicaRow replica(String group) {
-        ReplicaRow replica = row(group).replicaOn(file.id());
+    public CatalogueReplicaRecord replica(String group) {
+        CatalogueReplicaRecord replica = row(group).replicaOn(file.id());
         if (replica == null) {
             throw new IllegalArgumentException(noSuchGroup(group));
         }

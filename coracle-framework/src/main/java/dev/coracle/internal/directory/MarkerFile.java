@@ -57,7 +57,7 @@ final class MarkerFile {
                 }
                 disk.syncDirectory(directory);
             } catch (IOException e) {
-                throw ClusterFile.ioFailure(newValue == null ? "delete" : "write", path(old), e);
+                throw ClusterIdentityFile.ioFailure(newValue == null ? "delete" : "write", path(old), e);
             }
         }
         value = newValue;

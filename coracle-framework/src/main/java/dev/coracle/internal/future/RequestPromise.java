@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A thread that starts or stops waiting first records that, and then checks for an outcome. The node thread first
  * publishes the outcome, and then checks for waiters. At least one of the two threads therefore sees the other's write.
  */
-public class RequestPromise<T extends @Nullable Object> extends DispatchedFuture<T> {
+public class RequestPromise<T extends @Nullable Object> extends CallbackDispatchingFuture<T> {
     private static final VarHandle OUTCOME;
     private static final VarHandle WAITER;
     private static final VarHandle OTHERS;

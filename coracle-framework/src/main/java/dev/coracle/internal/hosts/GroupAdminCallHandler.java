@@ -8,7 +8,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.effects.leader.EffectReportCodec;
-import dev.coracle.internal.hosts.admin.GroupAdmin;
+import dev.coracle.internal.hosts.admin.GroupAdminServices;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RecoverGroupResponse;
@@ -18,7 +18,7 @@ import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
 /** Handles the calls that create, delete, repair, recover and restore groups. */
-record GroupAdminCallHandler(long host, GroupAdmin admin, Clock clock) {
+record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
     private static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
 
     void addTo(HostCallDispatcher table) {

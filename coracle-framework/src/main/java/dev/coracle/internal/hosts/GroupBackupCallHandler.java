@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.internal.backup.BackupSender;
-import dev.coracle.internal.backup.CatalogueReply;
+import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.backup.ConsistentBackupSender;
 import dev.coracle.internal.base.ReplyCallbacks;
@@ -68,7 +68,7 @@ record GroupBackupCallHandler(
         node.read(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, MAX_READ_NANOS)),
                 ReplyCallbacks.of(
-                        index -> responder.answer(new CatalogueReply(catalogue.state(), needsCut).encode()),
+                        index -> responder.answer(new GroupCatalogueResponse(catalogue.state(), needsCut).encode()),
                         failure -> responder.refuse(failure.text())));
     }
 

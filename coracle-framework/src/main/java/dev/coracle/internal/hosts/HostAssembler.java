@@ -11,30 +11,30 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.hosts.admin.GroupAdmin;
+import dev.coracle.internal.hosts.admin.GroupAdminServices;
 import dev.coracle.internal.hosts.replicas.HeapGauge;
 import dev.coracle.internal.hosts.replicas.HostHealth;
-import dev.coracle.internal.hosts.replicas.LocalHostProfiler;
+import dev.coracle.internal.hosts.replicas.HostPlacementInfoProvider;
 import dev.coracle.internal.hosts.replicas.ReplicaFactory;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
 import dev.coracle.internal.hosts.root.HostPlacementServices;
-import dev.coracle.internal.hosts.root.LostReplicaReadinessGate;
-import dev.coracle.internal.hosts.root.ReplicaSurvey;
+import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
+import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.local.LateBoundNetwork;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.process.HostingHooks;
+import dev.coracle.internal.process.MultiGroupHostingHooks;
 import dev.coracle.internal.request.LeaderMembershipPolicy;
-import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.HostedGroupsStatus;
@@ -59,14 +59,14 @@ import org.slf4j.LoggerFactory;
  * Assembles the parts of a host other than its root group: the thread pools, the shared log and the replicas. Also
  * stops them in order.
  */
-final class HostAssembler implements HostingHooks {
+final class HostAssembler implements MultiGroupHostingHooks {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final MemberConfiguration<?, ?, ?> settings;
     private final World world;
-    private final DeclaredGroups declared;
+    private final ValidatedGroupDeclarations declared;
     private final GroupCatalogue catalogue;
-    private final HostBudgets budgets;
+    private final HostResourceBudgets budgets;
     private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
     private final HostStorage storage;
     private final World.Pools pools;
@@ -93,15 +93,15 @@ final class HostAssembler implements HostingHooks {
 
             BackupSender backups,
             ConsistentBackupSender cuts,
-            GroupAdmin admin,
+            GroupAdminServices admin,
             boolean joins) {}
 
     HostAssembler(
             MemberConfiguration<?, ?, ?> settings,
             World world,
-            DeclaredGroups declared,
+            ValidatedGroupDeclarations declared,
             GroupCatalogue catalogue,
-            HostBudgets budgets,
+            HostResourceBudgets budgets,
             Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
         this.settings = settings;
         this.world = world;
@@ -147,8 +147,8 @@ final class HostAssembler implements HostingHooks {
     }
 
     @Override
-    public MemberStores rootStores(StateMachine<?, ?> machine) {
-        return MemberStores.ofStreams(storage.snapshots(HostStorage.ROOT), machine, () -> {
+    public MemberLogAndSnapshotStores rootStores(StateMachine<?, ?> machine) {
+        return MemberLogAndSnapshotStores.ofStreams(storage.snapshots(HostStorage.ROOT), machine, () -> {
             LogStore log = storage.openLog(HostStorage.ROOT);
             pools.start(log, parts().network().get()::flush);
             return log;
@@ -168,7 +168,7 @@ final class HostAssembler implements HostingHooks {
         SharedReplicaFiles files =
                 new SharedReplicaFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
         HeapGauge heap = new HeapGauge(world.threads());
-        LocalHostProfiler profile = new LocalHostProfiler(
+        HostPlacementInfoProvider profile = new HostPlacementInfoProvider(
                 root.node().id(),
                 settings.zone,
                 settings.leaderZone,
@@ -181,7 +181,7 @@ final class HostAssembler implements HostingHooks {
         Map<String, Integer> replicaCounts = new TreeMap<>(declared.replicas());
         replicaCounts.values().removeIf(count -> count == 0);
         ReplicaStatusCollector reports = new ReplicaStatusCollector(resources.timer, world.clock());
-        ReplicaSurvey survey = new ReplicaSurvey(
+        ReplicaReportCollector survey = new ReplicaReportCollector(
                 root.node().id(),
                 deadlineNanos -> reports.ask(parts().replicas().own(), deadlineNanos)
                         .thenApply(samples -> samples.stream()
@@ -203,7 +203,7 @@ final class HostAssembler implements HostingHooks {
                 settings, root, resources, network, placement, files, heap, pools, budgets, onReplicaStarted);
         ReplicaSet replicas =
                 new ReplicaSet(root.node(), factory, files, declared, placement.editor(), placement::report);
-        LostReplicaReadinessGate copies = new LostReplicaReadinessGate(
+        ReplacementHostReadinessGate copies = new ReplacementHostReadinessGate(
                 settings.replaces,
                 root.replica()::membership,
                 placement,
@@ -223,7 +223,7 @@ final class HostAssembler implements HostingHooks {
                 survey,
                 resources.timing,
                 settings.startTimeoutNanos());
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         parts = new Parts(
                 root,
                 resources,
@@ -235,7 +235,7 @@ final class HostAssembler implements HostingHooks {
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new ConsistentBackupSender(
                         replicas::cutSource, placement.editor().hold(), resources.timing, resources.backupWorker),
-                GroupAdmin.of(
+                GroupAdminServices.of(
                         root.node(),
                         file.clusterId(),
                         placement.editor(),
@@ -246,7 +246,7 @@ final class HostAssembler implements HostingHooks {
                         root.context().contacts(),
                         root.context().caller(),
                         root.context().random().nextLong()),
-                file.state() != ClusterFile.State.MEMBER && !file.isFirstMember());
+                file.state() != ClusterIdentityFile.State.MEMBER && !file.isFirstMember());
     }
 
     @Override

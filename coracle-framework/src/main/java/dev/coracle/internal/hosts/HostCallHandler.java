@@ -7,8 +7,8 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
@@ -116,7 +116,7 @@ final class HostCallHandler {
         CatalogueState state = catalogue.get();
         List<GroupLocations.Location> found = new ArrayList<>();
         for (String name : names) {
-            GroupRow row = state.group(name);
+            CatalogueGroupRecord row = state.group(name);
             if (row != null) {
                 int shards = state.shards().getOrDefault(name.substring(0, Math.max(0, name.indexOf('/'))), 0);
                 found.add(new GroupLocations.Location(row, leaderHost(name), shards));
@@ -128,7 +128,7 @@ final class HostCallHandler {
     private long leaderHost(String group) {
         ReplicaSlot slot = replicas.slot(group);
         GroupEngine<?, ?, ?> running = slot == null ? null : slot.running();
-        return running == null ? 0 : ReplicaRow.hostOf(running.node().leader());
+        return running == null ? 0 : CatalogueReplicaRecord.hostOf(running.node().leader());
     }
 
     private void status(Responder responder) {

@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.hosts.root.HostProfileCollector;
+import dev.coracle.internal.hosts.root.HostPlacementInfoCollector;
 import dev.coracle.internal.hosts.root.MoveRequestHandler;
 import dev.coracle.internal.hosts.root.ReplicaMoveCoordinator;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.status.PlacementStatusCodec;
 
 /** Handles the calls that report replica placement and that start, cancel or pause moves. */
-record PlacementCallHandler(ReplicaMoveCoordinator mover, MoveRequestHandler requests, HostProfileCollector survey) {
+record PlacementCallHandler(ReplicaMoveCoordinator mover, MoveRequestHandler requests, HostPlacementInfoCollector survey) {
     void addTo(HostCallDispatcher table) {
         table.on(
                 CallKind.HOST_PROFILE,

@@ -10,7 +10,7 @@ import dev.coracle.World;
 import dev.coracle.internal.application.GuardedStorageObserver;
 import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.ConsistentBackupSender;
-import dev.coracle.internal.backup.GroupSelection;
+import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
@@ -18,7 +18,7 @@ import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.hosts.admin.GroupAdmin;
+import dev.coracle.internal.hosts.admin.GroupAdminServices;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
@@ -26,10 +26,10 @@ import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.HostPlacementServices;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.member.NodeStarter;
+import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.process.ProcessEngine;
 import dev.coracle.internal.settings.GroupTypeSettings;
-import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.status.HostStatusCall;
 import dev.coracle.internal.status.SafeStopEvaluator;
@@ -62,7 +62,7 @@ public final class RunningHost {
     private final ReplicaSet replicas;
     private final ReplicaStatusCollector reports;
     private final ConsistentBackupSender cuts;
-    private final GroupAdmin admin;
+    private final GroupAdminServices admin;
     private final World.Threads threads;
 
     private RunningHost(HostAssembler.Parts parts, World.Threads threads) {
@@ -90,8 +90,8 @@ public final class RunningHost {
             Consumer<GroupEngine<?, ?, ?>> onReplicaStarted,
             World world)
             throws StartException, StorageException {
-        DeclaredGroups declared = new DeclaredGroups(declarations, newReplica);
-        HostBudgets budgets = new HostBudgets(
+        ValidatedGroupDeclarations declared = new ValidatedGroupDeclarations(declarations, newReplica);
+        HostResourceBudgets budgets = new HostResourceBudgets(
                 world.threads().heap().maxBytes(),
                 settings.reservedRequestBytes,
                 world.random().nextLong());
@@ -161,7 +161,7 @@ public final class RunningHost {
 
     private void await(CompletableFuture<?> step) throws StartException, StorageException {
         BlockingWaits.duringStart(threads, CompletableFuture.anyOf(step, resources.lifecycle.stopped()));
-        NodeStarter.requireRunning(resources.lifecycle);
+        RaftNodeStarter.requireRunning(resources.lifecycle);
     }
 
     /** Returns a future that completes after a delay, or earlier if the host stops. */
@@ -179,7 +179,7 @@ public final class RunningHost {
         return replicas;
     }
 
-    public GroupAdmin admin() {
+    public GroupAdminServices admin() {
         return admin;
     }
 
@@ -194,10 +194,10 @@ public final class RunningHost {
      * Writes a backup of this host's replicas. The backup is consistent across groups: it contains no received message
      * whose sending it lacks.
      */
-    public void backupAtOneMoment(CatalogueState catalogue, GroupSelection selection, OutputStream out)
+    public void backupAtOneMoment(CatalogueState catalogue, BackupGroupFilter selection, OutputStream out)
             throws IOException, StorageException {
         new ConsistentBackup(
-                        new LocalBackupHost(root.requests(), root.node().id(), placement.editor(), cuts),
+                        new LocalBackupHostGateway(root.requests(), root.node().id(), placement.editor(), cuts),
                         catalogue,
                         selection,
                         cuts.newNumber())

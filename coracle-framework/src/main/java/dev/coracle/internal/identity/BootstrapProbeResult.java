@@ -4,7 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -63,7 +63,7 @@ sealed interface BootstrapProbeResult {
             implements BootstrapProbeResult {
         private static final int MAX_REMOVED = 1024;
 
-        static InCluster of(ClusterFile file, List<String> configuredAddresses, Collection<Long> removed) {
+        static InCluster of(ClusterIdentityFile file, List<String> configuredAddresses, Collection<Long> removed) {
             List<Founder> founders = new ArrayList<>();
             if (file.knowsAllFounders()) {
                 for (Member first : file.firstMembers()) {

@@ -5,7 +5,7 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.StartHistory;
+import dev.coracle.internal.directory.NodeStartHistory;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.settings.MemberTiming;
@@ -111,7 +111,7 @@ public final class CopiedDirectoryDetector {
             known.put(caller.node(), new Known(run, null, run));
         } else if (!run.is(peer.current)) {
             Run last = peer.recorded;
-            if (run.start != 0 && last.start != 0 && !StartHistory.mayInclude(starts, last.start)) {
+            if (run.start != 0 && last.start != 0 && !NodeStartHistory.mayInclude(starts, last.start)) {
                 return Verdict.refused(
                         RefusalCode.COPY,
                         MemberIds.nameOf(caller.node()) + " has started at " + last.address

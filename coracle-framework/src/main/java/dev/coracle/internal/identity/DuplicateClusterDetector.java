@@ -4,10 +4,10 @@ import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -118,7 +118,7 @@ public final class DuplicateClusterDetector {
      * thread for each connection attempt.
      */
     public void calledBy(Handshake caller) {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         if (!mayMeanThisMember(caller, file)) {
             return;
         }
@@ -163,7 +163,7 @@ public final class DuplicateClusterDetector {
      * was lost. This is possible even if the caller expects a different member ID, because the member may have had that
      * ID after a restore or after rejoining.
      */
-    private boolean mayMeanThisMember(Handshake caller, ClusterFile file) {
+    private boolean mayMeanThisMember(Handshake caller, ClusterIdentityFile file) {
         return caller.receiver() == file.id()
                 || (directory.isFounder()
                         && (ClusterIds.isRestored(caller.clusterId())
@@ -171,7 +171,7 @@ public final class DuplicateClusterDetector {
     }
 
     /** Returns whether this member bootstrapped its cluster alone, at the address that it still has. */
-    private boolean isFounderHere(ClusterFile file) {
+    private boolean isFounderHere(ClusterIdentityFile file) {
         return directory.isFounder()
                 && file.firstMembers().stream()
                         .map(Member::address)
@@ -182,10 +182,10 @@ public final class DuplicateClusterDetector {
      * Returns whether the caller may belong to an earlier cluster that this member bootstrapped before its data
      * directory was emptied. An empty cluster name is treated as a match, because older versions send no name.
      */
-    private boolean mayBeFirstCluster(Handshake caller, ClusterFile file) {
+    private boolean mayBeFirstCluster(Handshake caller, ClusterIdentityFile file) {
         return caller.clusterId() != settings.ignoreCluster
                 && (caller.clusterName().isEmpty() || caller.clusterName().equals(file.clusterName()))
-                && ClusterKinds.match(caller.clusterKind(), settings.kind)
+                && ClusterKindMatcher.match(caller.clusterKind(), settings.kind)
                 && !ClusterIds.isFoundedAfter(caller.clusterId(), file.clusterId(), clock.timeMillis());
     }
 

@@ -7,7 +7,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.rpc.RpcCalls;
@@ -41,7 +41,7 @@ public final class InitialMemberIdCheck {
     private final Caller caller;
     private final World.Worker worker;
     private final Clock clock;
-    private final ClusterFile file;
+    private final ClusterIdentityFile file;
     private final List<Member> others;
     private final int needed;
 
@@ -53,7 +53,7 @@ public final class InitialMemberIdCheck {
     private int pendingCalls;
     private long lastLogNanos;
 
-    private InitialMemberIdCheck(Caller caller, World.Worker worker, Clock clock, ClusterFile file) {
+    private InitialMemberIdCheck(Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file) {
         this.caller = caller;
         this.worker = worker;
         this.clock = clock;
@@ -66,7 +66,7 @@ public final class InitialMemberIdCheck {
     }
 
     /** Starts asking the other initial members to confirm this node's ID. The calls are made on the worker thread. */
-    public static InitialMemberIdCheck begin(Caller caller, World.Worker worker, Clock clock, ClusterFile file) {
+    public static InitialMemberIdCheck begin(Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file) {
         InitialMemberIdCheck check = new InitialMemberIdCheck(caller, worker, clock, file);
         worker.execute(check::round);
         return check;

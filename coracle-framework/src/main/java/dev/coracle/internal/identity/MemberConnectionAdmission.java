@@ -1,11 +1,11 @@
 package dev.coracle.internal.identity;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -71,12 +71,12 @@ public final class MemberConnectionAdmission implements Admission {
     }
 
     static Verdict admitKind(String ownKind, String clusterKind) {
-        return ClusterKinds.match(ownKind, clusterKind)
+        return ClusterKindMatcher.match(ownKind, clusterKind)
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        RefusalPhrase.OTHER_KIND.words(ClusterKinds.describe(ownKind)) + ", but "
-                                + Phrase.CALLER_EXPECTS.words() + ClusterKinds.describe(clusterKind)
+                        RefusalPhrase.OTHER_KIND.words(ClusterKindMatcher.describe(ownKind)) + ", but "
+                                + Phrase.CALLER_EXPECTS.words() + ClusterKindMatcher.describe(clusterKind)
                                 + ". Correct the address");
     }
 
@@ -166,7 +166,7 @@ public final class MemberConnectionAdmission implements Admission {
      * Responds to a {@code PRESENCE} call, which tells a process with an empty directory that a cluster already exists.
      */
     public void tellPresence(CallHandler.Responder responder) {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         if (file.dialect() == Dialect.NATIVE) {
             responder.answer(BootstrapProbeResult.InCluster.of(
                             file,
@@ -183,7 +183,7 @@ public final class MemberConnectionAdmission implements Admission {
      * that this member never confirms a different directory for the same ID.
      */
     public void confirm(RemoteMemberIdentity other, CallHandler.Responder responder) {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         MemberTable table = replica.membership().table();
         boolean first = file.firstMembers().stream().anyMatch(known -> known.id() == other.id());
         String refusal =

@@ -2,7 +2,7 @@ package dev.coracle.internal.identity;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcCalls;
 import java.time.Duration;
@@ -25,7 +25,7 @@ public final class StartupRemovalCheck {
      * <p>A result of true is reliable, but false may be outdated. In that case the member learns of its removal later
      * and stops.
      */
-    public static CompletableFuture<Boolean> ask(Caller caller, List<String> addresses, ClusterFile member) {
+    public static CompletableFuture<Boolean> ask(Caller caller, List<String> addresses, ClusterIdentityFile member) {
         CompletableFuture<Boolean> removed = new CompletableFuture<>();
         byte[] request = new ByteWriter().bool(false).toByteArray();
         CompletableFuture<?>[] calls = addresses.stream()

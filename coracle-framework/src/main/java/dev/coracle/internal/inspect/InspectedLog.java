@@ -2,7 +2,7 @@ package dev.coracle.internal.inspect;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.codec.EtcdConfChangeCodec;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ConfigurationReplayer;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.raftify.RaftifyFormat;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record InspectedLog(
         LogContents log,
-        @Nullable ClusterFile file,
+        @Nullable ClusterIdentityFile file,
         String kind,
         @Nullable HostDirectoryReader host,
         @Nullable String group) {

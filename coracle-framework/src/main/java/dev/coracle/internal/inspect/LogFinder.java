@@ -1,7 +1,7 @@
 package dev.coracle.internal.inspect;
 
-import dev.coracle.internal.base.ClusterKinds;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
@@ -46,11 +46,11 @@ public record LogFinder(Disk disk, @Nullable String group) {
             notes.accept("found " + location.get().describe());
             try (WalContents contents = WalContents.read(disk, location.get())) {
                 contents.notes().forEach(notes);
-                ClusterFile file = ownFile(location.get(), notes);
+                ClusterIdentityFile file = ownFile(location.get(), notes);
                 action.on(new InspectedLog(
                         LogContents.of(location.get(), contents),
                         file,
-                        file == null ? ClusterKinds.NONE : file.kind(),
+                        file == null ? ClusterKindMatcher.NONE : file.kind(),
                         null,
                         null));
                 contents.damage()
@@ -68,7 +68,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
         notes.accept("found host " + directory);
         host.notes().forEach(notes);
         if (group == null) {
-            action.on(new InspectedLog(host.root(), host.file(), ClusterKinds.HOST, host, null));
+            action.on(new InspectedLog(host.root(), host.file(), ClusterKindMatcher.HOST, host, null));
         } else if (host.groups().contains(group)) {
             action.on(new InspectedLog(
                     host.log(group), host.file(), host.row(group).traits().kind(), host, group));
@@ -80,13 +80,13 @@ public record LogFinder(Disk disk, @Nullable String group) {
     }
 
     /** Reads the cluster file next to the log. Returns null if there is none or it cannot be read. */
-    private @Nullable ClusterFile ownFile(WalLocation location, Consumer<String> notes) throws IOException {
+    private @Nullable ClusterIdentityFile ownFile(WalLocation location, Consumer<String> notes) throws IOException {
         Path parent = location.log().toAbsolutePath().getParent();
-        if (parent == null || !disk.exists(parent.resolve(ClusterFile.NAME))) {
+        if (parent == null || !disk.exists(parent.resolve(ClusterIdentityFile.NAME))) {
             return null;
         }
         try {
-            return ClusterFile.read(disk, parent);
+            return ClusterIdentityFile.read(disk, parent);
         } catch (StorageException e) {
             notes.accept(e.getMessage());
             return null;

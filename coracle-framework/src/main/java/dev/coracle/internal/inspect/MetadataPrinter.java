@@ -1,10 +1,10 @@
 package dev.coracle.internal.inspect;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKinds;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.internal.status.StatusJson;
@@ -42,7 +42,7 @@ public final class MetadataPrinter {
 
     public static Head head(
             Disk disk, InspectedLog found, Function<InputStream, @Nullable String> summary, Consumer<String> notes) {
-        ClusterFile file = found.file();
+        ClusterIdentityFile file = found.file();
         SnapshotMetadata snapshot = found.log().snapshot();
         if (file == null || file.dialect() != Dialect.NATIVE || snapshot.index() == 0) {
             return Head.NONE;
@@ -63,7 +63,7 @@ public final class MetadataPrinter {
     public static String text(InspectedLog found, Head head, boolean raw, Consumer<String> notes)
             throws StorageException, IOException {
         LogContents contents = found.log();
-        ClusterFile file = found.file();
+        ClusterIdentityFile file = found.file();
         HostDirectoryReader host = found.host();
         String group = found.group();
         StringBuilder text = new StringBuilder();
@@ -72,8 +72,8 @@ public final class MetadataPrinter {
             if (group != null) {
                 line(text, "Group", group);
             }
-            if (!found.kind().equals(ClusterKinds.NONE)) {
-                line(text, "Runs", ClusterKinds.describe(found.kind()));
+            if (!found.kind().equals(ClusterKindMatcher.NONE)) {
+                line(text, "Runs", ClusterKindMatcher.describe(found.kind()));
             }
             if (!file.floor().isNone()) {
                 line(text, "Requires", file.floor().toString());
@@ -121,7 +121,7 @@ public final class MetadataPrinter {
     public static String json(InspectedLog found, Head head, Consumer<String> notes)
             throws StorageException, IOException {
         LogContents contents = found.log();
-        ClusterFile file = found.file();
+        ClusterIdentityFile file = found.file();
         HostDirectoryReader host = found.host();
         HardState state = contents.hardState();
         SnapshotMetadata snapshot = contents.snapshot();
@@ -129,7 +129,7 @@ public final class MetadataPrinter {
                 ? ""
                 : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":"
                         + StringEscaper.quoted(file.clusterName()) + ",";
-        String kind = found.kind().equals(ClusterKinds.NONE) ? "" : ",\"kind\":" + StringEscaper.quoted(found.kind());
+        String kind = found.kind().equals(ClusterKindMatcher.NONE) ? "" : ",\"kind\":" + StringEscaper.quoted(found.kind());
         String groups = host == null || found.group() != null
                 ? ""
                 : host.groups().stream()
@@ -150,7 +150,7 @@ public final class MetadataPrinter {
         text.append(String.format("%-12s| %s%n", name, value));
     }
 
-    private static String name(ClusterFile file) {
+    private static String name(ClusterIdentityFile file) {
         return "id " + Long.toUnsignedString(file.id()) + " of cluster \"" + file.clusterName() + "\", "
                 + file.state().name().toLowerCase(Locale.ROOT) + ", at " + file.address();
     }
@@ -168,12 +168,12 @@ public final class MetadataPrinter {
 
     /** Formats member IDs, adding each member's address if the cluster file has it. */
     private static String ids(List<Long> ids, InspectedLog found, boolean raw) {
-        ClusterFile file = found.file();
+        ClusterIdentityFile file = found.file();
         return ids.stream()
                 .map(id -> {
                     String address = file == null || raw
                             ? null
-                            : file.peers().get(found.group() == null ? id : ReplicaRow.hostOf(id));
+                            : file.peers().get(found.group() == null ? id : CatalogueReplicaRecord.hostOf(id));
                     return Long.toUnsignedString(id) + (address == null ? "" : "@" + address);
                 })
                 .collect(Collectors.joining(" ", "[", "]"));

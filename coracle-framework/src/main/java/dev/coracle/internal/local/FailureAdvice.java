@@ -1,10 +1,10 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.settings.ClusterEntryId;
-import dev.coracle.internal.state.CommandTracker;
-import dev.coracle.internal.state.DivergedException;
-import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.settings.ClusterLogEntryId;
+import dev.coracle.internal.state.RunningCommandTracker;
+import dev.coracle.internal.state.StateDivergedException;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import java.io.IOException;
@@ -22,8 +22,8 @@ public final class FailureAdvice {
 
     static String of(Throwable cause) {
         if (cause instanceof StorageException
-                || cause instanceof DivergedException
-                || cause instanceof EffectHandler.MismatchException) {
+                || cause instanceof StateDivergedException
+                || cause instanceof EffectStateHandler.MismatchException) {
             return String.valueOf(cause.getMessage());
         }
         if (cause instanceof OutOfMemoryError) {
@@ -64,7 +64,7 @@ public final class FailureAdvice {
     }
 
     /** Returns the advice for a disk-based state machine that could not access its files while applying a command. */
-    public static String ofDisk(CommandTracker.Failed command) {
+    public static String ofDisk(RunningCommandTracker.Failed command) {
         return "the state machine could not use its files at entry " + command.index() + ": "
                 + ApplicationCodeGuard.describe(command.thrown())
                 + ". A restart applies this entry again. It must not be skipped, since other members may have applied it";
@@ -75,13 +75,13 @@ public final class FailureAdvice {
      *
      * @param skipSetting the name of the {@code skipEntry} setting to show in the advice
      */
-    public static String of(CommandTracker.Failed command, long clusterId, String skipSetting) {
+    public static String of(RunningCommandTracker.Failed command, long clusterId, String skipSetting) {
         Class<?> type = command.type();
         return "the state machine failed at entry " + command.index()
                 + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
                 + ApplicationCodeGuard.describe(command.thrown())
                 + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"
                 + " no member has applied the entry and the service cannot wait, start every member with " + skipSetting
-                + " set to \"" + new ClusterEntryId(clusterId, command.index()) + "\". " + GUIDE;
+                + " set to \"" + new ClusterLogEntryId(clusterId, command.index()) + "\". " + GUIDE;
     }
 }

@@ -2,7 +2,7 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.effects.state.MatchedDigestStore;
+import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
 import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +18,7 @@ public interface GroupStorage {
      * @param machine the state machine that takes and restores snapshots if the state is kept on the heap
      * @param member the services that a disk-based state machine needs. Unused if the state is kept on the heap
      */
-    MemberStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+    MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
             throws StorageException;
 
     /**
@@ -27,7 +27,7 @@ public interface GroupStorage {
      *
      * @param term the term that the node has recovered from its log
      */
-    void markRunning(MemberStores stores, long term) throws StorageException;
+    void markRunning(MemberLogAndSnapshotStores stores, long term) throws StorageException;
 
     /** Returns the files that record skipped entries, or null for an in-memory member. */
     @Nullable
@@ -55,7 +55,7 @@ public interface GroupStorage {
      * Returns the store in which the member records the log indexes for which its effects (events, messages and timers)
      * matched the digests in the log.
      */
-    MatchedDigestStore agreements();
+    VerifiedDigestIndexStore agreements();
 
     /** Returns the free disk space in bytes, or -1 if unknown. May block. */
     long usableBytes();

@@ -4,7 +4,7 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.SnapshotTaker;
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
@@ -12,10 +12,10 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.leader.ClockSkewMonitor;
-import dev.coracle.internal.effects.leader.EffectMismatchPoller;
+import dev.coracle.internal.effects.leader.DigestMismatchPoller;
 import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
@@ -32,7 +32,7 @@ import java.util.function.LongConsumer;
 
 /** Routes each incoming call that concerns a group to the component that handles it. */
 public final class GroupCallDispatcher {
-    private final GroupIdentity identity;
+    private final GroupMemberIdentity identity;
     private final RaftNodeHolder node;
     private final MembershipView view;
     private final LeaderTaskHandler<?, ?> tasks;
@@ -40,12 +40,12 @@ public final class GroupCallDispatcher {
     private final SnapshotTaker snapshots;
     private final LocalStateDigester digest;
     private final ClockSkewMonitor clocks;
-    private final EffectMismatchPoller changes;
+    private final DigestMismatchPoller changes;
     private final World.Worker worker;
     private final MemberTiming timing;
 
     GroupCallDispatcher(
-            GroupIdentity identity,
+            GroupMemberIdentity identity,
             RaftNodeHolder node,
             MembershipView view,
             LeaderTaskHandler<?, ?> tasks,
@@ -53,7 +53,7 @@ public final class GroupCallDispatcher {
             SnapshotTaker snapshots,
             LocalStateDigester digest,
             ClockSkewMonitor clocks,
-            EffectMismatchPoller changes,
+            DigestMismatchPoller changes,
             World.Worker worker,
             MemberTiming timing) {
         this.identity = identity;
@@ -79,7 +79,7 @@ public final class GroupCallDispatcher {
         try {
             dispatch(from, kind, request, responder);
         } catch (CommandRefusedException e) {
-            responder.answer(TaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+            responder.answer(LeaderTaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
         } catch (MalformedException | IllegalArgumentException e) {
             refuse(kind, e, responder);
         }
@@ -153,7 +153,7 @@ public final class GroupCallDispatcher {
 
     private void confirmApplied(Responder responder) {
         if (changes.delaysPromotion()) {
-            responder.unknown(MemberIds.nameOf(node.id()) + ": " + EffectMismatchPoller.UNREADY);
+            responder.unknown(MemberIds.nameOf(node.id()) + ": " + DigestMismatchPoller.UNREADY);
         } else {
             responder.answer(new byte[0]);
         }

@@ -2,12 +2,12 @@ package dev.coracle.internal.member;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.backup.LastBackupTracker;
-import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.effects.leader.RecipientDirectory;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.ForeignLeaderForwarder;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.request.LeaderMembershipPolicy;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.ResultDecoder;
@@ -27,9 +27,9 @@ import java.util.random.RandomGenerator;
  */
 public interface GroupContext {
     /** The parts of a group's behavior that differ between Coracle's native protocol and the raft-rs protocol. */
-    record DialectRules(LogFormat format, LeaderMembershipPolicy leaderRules, ForeignLeaderForwarder foreignLeaders) {}
+    record DialectRules(LogFormat format, LeaderMembershipPolicy leaderRules, ThirdPartyLeaderForwarder foreignLeaders) {}
 
-    GroupIdentity identity();
+    GroupMemberIdentity identity();
 
     DialectRules dialect();
 
@@ -54,7 +54,7 @@ public interface GroupContext {
         return ResultDecoder.AT_ONCE;
     }
 
-    /** Returns the transport for Raft messages. Not called before {@link NodeStarter#run}. */
+    /** Returns the transport for Raft messages. Not called before {@link RaftNodeStarter#run}. */
     Transport transport();
 
     GroupVersions versions();
@@ -81,8 +81,8 @@ public interface GroupContext {
     }
 
     /** Returns the groups to which this group can send messages. */
-    default RecipientDirectory recipients() {
-        return RecipientDirectory.NONE;
+    default MessageRecipientLookup recipients() {
+        return MessageRecipientLookup.NONE;
     }
 
     /** Returns the time at which the member's certificate expires, or empty if it has no certificate. */

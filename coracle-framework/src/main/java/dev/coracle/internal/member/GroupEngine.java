@@ -7,7 +7,7 @@ import dev.coracle.StopReason;
 import dev.coracle.WarningSource;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.application.GuardedWarningSource;
+import dev.coracle.internal.application.GuardedStateMachineReports;
 import dev.coracle.internal.application.ReusableStateMachineWrapper;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.ConsistentBackupSource;
@@ -17,32 +17,32 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effects.leader.EffectMismatchPoller;
+import dev.coracle.internal.effects.leader.DigestMismatchPoller;
 import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.PendingJoiners;
+import dev.coracle.internal.local.PendingLearnerPromotions;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.LeadershipHandover;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.read.LocalReadService;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.MemberRoute;
-import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.MemberRequestRouter;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.request.RequestTraces;
-import dev.coracle.internal.route.LocalCaller;
+import dev.coracle.internal.request.RequestTraceFactory;
+import dev.coracle.internal.route.InProcessRpcCaller;
 import dev.coracle.internal.route.MemberLeaderLocator;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
-import dev.coracle.internal.route.RemoteRoute;
-import dev.coracle.internal.route.SenderContext;
-import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.route.RemoteRequestRouter;
+import dev.coracle.internal.route.RequestSenderContext;
+import dev.coracle.internal.settings.ClusterLogEntryId;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.LogFormat;
@@ -53,7 +53,7 @@ import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.SnapshotTransferTracker;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.internal.verify.LocalStateDigester;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
@@ -68,7 +68,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the components of one member of a group, wires them together, and stops them. To start the member, call
- * {@link #prepare}, give the {@link #replica} its initial membership, and then run the {@link NodeStarter}.
+ * {@link #prepare}, give the {@link #replica} its initial membership, and then run the {@link RaftNodeStarter}.
  */
 public final class GroupEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final MemberConfiguration<C, R, S> settings;
@@ -77,17 +77,17 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     private final GroupContext context;
 
     private final ReusableStateMachineWrapper<C, R> machine;
-    private final MemberStores stores;
+    private final MemberLogAndSnapshotStores stores;
     private final SnapshotTransferTracker transfers;
     private final ReplicatedState<C, R> replica;
     private final MembershipView view;
-    private final PendingJoiners joiners;
+    private final PendingLearnerPromotions joiners;
 
-    private final MemberRoute route;
+    private final MemberRequestRouter route;
     private final PendingRequestTracker requests;
-    private final VersionGate gate;
+    private final CommandVersionGate gate;
     private final EffectEntryApplier<C, R> rules;
-    private final GroupEffects effects;
+    private final LeaderEffectServices effects;
     private final CommandSender<C, R> commands;
     private final QueryRunner<C, R> queries;
     private final LocalReadService<S> reads;
@@ -101,13 +101,13 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     private final LocalStateDigester digest;
 
     private final GroupCallDispatcher calls;
-    private final GroupObserver observer;
+    private final GroupStateChangeDispatcher observer;
 
     /**
      * The route to the leader for queries. It is separate from {@link #route} because a query that may have hung or
      * crashed a leader must not be retried on the next one.
      */
-    private final LeaderRoute queryRoute;
+    private final LeaderRequestRouter queryRoute;
 
     /**
      * The context for leader tasks, created at its first use. A race is harmless, because all threads would create
@@ -135,7 +135,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         ActivityCounters counters = new ActivityCounters();
 
         machine = new ReusableStateMachineWrapper<>(settings.machine, settings.applied);
-        ReportedPeerStorageView others = new ReportedPeerStorageView(node, context.versions(), this::reports, timing);
+        ReportedPeerStorageModes others = new ReportedPeerStorageModes(node, context.versions(), this::reports, timing);
         DiskStateMachineManager.MemberServices surroundings = new DiskStateMachineManager.MemberServices(
                 lifecycle::fail, resources.backupWorker, timing.electionNanos(), others, resources.log);
         stores = context.storage().open(machine, surroundings);
@@ -143,9 +143,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         rules = new EffectEntryApplier<>(settings, context.storage().agreements());
         replica = newReplica(context.dialect().format());
         view = new MembershipView(node, replica, contacts);
-        joiners = new PendingJoiners(contacts);
+        joiners = new PendingLearnerPromotions(contacts);
 
-        route = new MemberRoute(
+        route = new MemberRequestRouter(
                 node,
                 this::taskContext,
                 context.dialect().foreignLeaders(),
@@ -154,13 +154,13 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 threads.codecs(),
                 context.results());
         requests = new PendingRequestTracker(
-                new MemberRequestOrigin(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
+                new MemberRequestContext(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
                 settings.maxPendingBytes,
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout,
-                settings.isHost() ? RequestTraces.NONE : new RequestTraces(settings.requestObserver, settings.group));
-        gate = VersionGate.ofMember(route, context.versionRaise(), context.versions());
-        effects = new GroupEffects(
+                settings.isHost() ? RequestTraceFactory.NONE : new RequestTraceFactory(settings.requestObserver, settings.group));
+        gate = CommandVersionGate.ofMember(route, context.versionRaise(), context.versions());
+        effects = new LeaderEffectServices(
                 settings,
                 rules,
                 replica::membership,
@@ -223,20 +223,20 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 effects.changes,
                 worker,
                 timing);
-        SenderContext sender = SenderContext.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
+        RequestSenderContext sender = RequestSenderContext.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
-        queryRoute = new RemoteRoute(
+        queryRoute = new RemoteRequestRouter(
                 sender,
                 new MemberLeaderLocator(
                         node,
                         contacts,
                         new MonitoredPeerRegistry(sender, context.caller()),
-                        new LocalCaller(() -> own)),
-                new ParkedRequests(),
+                        new InProcessRpcCaller(() -> own)),
+                new RequestRetryQueue(),
                 context.results(),
-                RemoteRoute.Limit.NONE);
+                RemoteRequestRouter.Limit.NONE);
 
-        observer = new GroupObserver(
+        observer = new GroupStateChangeDispatcher(
                 node,
                 counters,
                 context::protocol,
@@ -295,7 +295,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
     private MemberStatusProvider newStatus(ActivityCounters counters) {
         WarningSource machineStatus = settings.machine instanceof WarningSource source
-                ? new GuardedWarningSource(source, resources.log)
+                ? new GuardedStateMachineReports(source, resources.log)
                 : List::of;
         return new MemberStatusProvider(
                 node,
@@ -317,7 +317,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         .toList(),
                 context::hostedGroups,
                 () -> context.protocol().lacksVote(),
-                () -> effects.changes.isUnready() ? EffectMismatchPoller.UNREADY : "",
+                () -> effects.changes.isUnready() ? DigestMismatchPoller.UNREADY : "",
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,
@@ -370,11 +370,11 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     /** Sets the shutdown order, and returns the object that starts the node. Called once, before any RPC can arrive. */
-    public NodeStarter prepare() throws StartException {
+    public RaftNodeStarter prepare() throws StartException {
         MemberLifecycle lifecycle = resources.lifecycle;
         MemberTiming timing = resources.timing;
         resources.listeners.watch(view);
-        NodeRunner runner = new NodeRunner(
+        RaftNodeRunner runner = new RaftNodeRunner(
                 settings,
                 context,
                 stores,
@@ -402,11 +402,11 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         context::closeBackups,
                         digest::close,
                         runner::releaseMachine));
-        for (ClusterEntryId entry : settings.skippedEntries) {
+        for (ClusterLogEntryId entry : settings.skippedEntries) {
             replica.skips()
                     .add(settings.name("skipEntry"), entry, context.identity().clusterId());
         }
-        return new NodeStarter(
+        return new RaftNodeStarter(
                 runner, node, replica, machine, rules::mayPin, lifecycle, resources.worker, timing, resources.threads);
     }
 
@@ -460,7 +460,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return view;
     }
 
-    public MemberRoute route() {
+    public MemberRequestRouter route() {
         return route;
     }
 
@@ -468,7 +468,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return requests;
     }
 
-    public VersionGate gate() {
+    public CommandVersionGate gate() {
         return gate;
     }
 
@@ -476,7 +476,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return commands;
     }
 
-    public GroupEffects effects() {
+    public LeaderEffectServices effects() {
         return effects;
     }
 
@@ -527,7 +527,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return calls;
     }
 
-    public GroupObserver observer() {
+    public GroupStateChangeDispatcher observer() {
         return observer;
     }
 

@@ -9,7 +9,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.command.AwaitLeaderTask;
 import dev.coracle.internal.command.CloseSessionTask;
-import dev.coracle.internal.command.KeyedProposeTask;
+import dev.coracle.internal.command.IdempotentProposeTask;
 import dev.coracle.internal.command.OpenSessionTask;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.ProposeWithIndexTask;
@@ -17,19 +17,19 @@ import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.SessionProposeTask;
 import dev.coracle.internal.command.StateMachineCallTask;
-import dev.coracle.internal.effects.leader.DecisionLoop;
+import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.effects.leader.DeliverMessagesTask;
-import dev.coracle.internal.effects.leader.EffectAdmin;
+import dev.coracle.internal.effects.leader.EffectAdminRequestHandler;
 import dev.coracle.internal.effects.leader.EffectAdminTask;
 import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.leader.IncomingMessageHandler;
-import dev.coracle.internal.effects.leader.MessageBatch;
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.leader.InterGroupMessageBatch;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.AnnounceAddressTask;
 import dev.coracle.internal.membership.ChangeMembersTask;
 import dev.coracle.internal.membership.JoinTask;
-import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveLostHostTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.ReserveIdTask;
@@ -39,17 +39,17 @@ import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.request.FetchResultSchemaTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.LongPollReply;
-import dev.coracle.internal.request.MemberRoute;
+import dev.coracle.internal.request.LongPollResponseCallback;
+import dev.coracle.internal.request.MemberRequestRouter;
 import dev.coracle.internal.request.RequestDeadlineWatchdog;
-import dev.coracle.internal.request.SessionReply;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.SessionCommandCallback;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.transport.grpc.CallHandler.Responder;
@@ -76,7 +76,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     private record SlowCheck(long deadlineNanos, Responder responder) implements RequestDeadlineWatchdog.Request {
         @Override
         public void overran() {
-            responder.answer(TaskCodec.failure(ReplyCallbacks.failure(
+            responder.answer(LeaderTaskCodec.failure(ReplyCallbacks.failure(
                     Failure.Kind.OVERLOADED,
                     "the codec or the command check did not return in time; they must not block")));
         }
@@ -87,24 +87,24 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     private final Codec<C> commands;
     private final RaftNodeHolder node;
     private final Supplier<@Nullable LeaderTaskContext> context;
-    private final MemberRoute route;
-    private final VersionGate gate;
+    private final MemberRequestRouter route;
+    private final CommandVersionGate gate;
     private final QueryRunner<C, R> queries;
-    private final @Nullable DecisionLoop<C, R> decisions;
+    private final @Nullable DecidingStateMachineRunner<C, R> decisions;
     private final IncomingMessageHandler<?> messages;
-    private final EffectAdmin effects;
+    private final EffectAdminRequestHandler effects;
 
     LeaderTaskHandler(
             MemberConfiguration<C, R, ?> settings,
             LogFormat format,
             RaftNodeHolder node,
             Supplier<@Nullable LeaderTaskContext> context,
-            MemberRoute route,
-            VersionGate gate,
+            MemberRequestRouter route,
+            CommandVersionGate gate,
             QueryRunner<C, R> queries,
-            @Nullable DecisionLoop<C, R> decisions,
+            @Nullable DecidingStateMachineRunner<C, R> decisions,
             IncomingMessageHandler<?> messages,
-            EffectAdmin effects) {
+            EffectAdminRequestHandler effects) {
         this.settings = settings;
         this.format = format;
         this.commands = format.commandCodec(settings.commands);
@@ -130,39 +130,39 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     }
 
     void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
-        TaskCodec.Head head = TaskCodec.Head.read(in);
+        LeaderTaskCodec.Head head = LeaderTaskCodec.Head.read(in);
         switch (CallKind.of(kind)) {
             case PROPOSE -> {
                 byte[] data = in.rest();
-                CommandRequirements needed = check(data);
+                CommandAppendPreconditions needed = check(data);
                 perform(head, new ProposeTask<>(data, needed, settings.results), needed, responder);
             }
             case PROPOSE_WITH_INDEX -> {
                 byte[] data = in.rest();
-                CommandRequirements needed = check(data);
+                CommandAppendPreconditions needed = check(data);
                 perform(head, new ProposeWithIndexTask<>(data, needed, settings.results), needed, responder);
             }
             case PROPOSE_IN_SESSION -> {
                 byte[] data = in.rest();
-                CommandRequirements needed = checkInTime(commandInSession(data), responder);
+                CommandAppendPreconditions needed = checkInTime(commandInSession(data), responder);
                 if (needed != null) {
                     perform(head, new SessionProposeTask<>(data, needed, settings.results), needed, responder);
                 }
             }
             case PROPOSE_WITH_KEY -> {
                 byte[] data = in.rest();
-                CommandRequirements ofCommand = checkInTime(commandWithKey(data), responder);
+                CommandAppendPreconditions ofCommand = checkInTime(commandWithKey(data), responder);
                 if (ofCommand != null) {
-                    CommandRequirements needed = ofCommand.withKey();
-                    perform(head, new KeyedProposeTask<>(data, needed, settings.results), needed, responder);
+                    CommandAppendPreconditions needed = ofCommand.withKey();
+                    perform(head, new IdempotentProposeTask<>(data, needed, settings.results), needed, responder);
                 }
             }
-            default -> perform(head, task(from, kind, in), CommandRequirements.USUAL, responder);
+            default -> perform(head, task(from, kind, in), CommandAppendPreconditions.USUAL, responder);
         }
     }
 
     /** Checks that entry data from the network is a valid command, and returns the command's requirements. */
-    private CommandRequirements check(byte[] data) throws MalformedException {
+    private CommandAppendPreconditions check(byte[] data) throws MalformedException {
         if (!(format.decode(data) instanceof EntryEnvelope.Command command)) {
             throw new MalformedException("command", "must be an application command");
         }
@@ -173,10 +173,10 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
      * Checks a command that its sender retries automatically. Returns null if the check took so long that the command
      * has already been refused.
      */
-    private @Nullable CommandRequirements checkInTime(byte[] command, Responder responder) {
+    private @Nullable CommandAppendPreconditions checkInTime(byte[] command, Responder responder) {
         SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
         route.overruns().enter(check);
-        CommandRequirements needed;
+        CommandAppendPreconditions needed;
         boolean inTime;
         try {
             needed = ApplicationCodeGuard.check(command, commands, settings::checkCommand);
@@ -194,7 +194,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     }
 
     private static byte[] commandWithKey(byte[] data) throws MalformedException {
-        if (!(EffectEntry.decode(data) instanceof EffectEntry.Keyed keyed)
+        if (!(EffectLogEntry.decode(data) instanceof EffectLogEntry.Keyed keyed)
                 || keyed.key().length == 0
                 || keyed.key().length > Once.MAX_BYTES) {
             throw new MalformedException("command", "must have a key of 1 to " + Once.MAX_BYTES + " bytes");
@@ -216,7 +216,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
             case ANNOUNCE -> AnnounceAddressTask.read(in);
             case REMOVE -> RemoveMemberTask.read(in);
             case REMOVE_LOST -> RemoveLostHostTask.read(in);
-            case LEAVE_JOINT -> new LeaveJointTask();
+            case LEAVE_JOINT -> new LeaveJointConsensusTask();
             case AWAIT_LEADER -> new AwaitLeaderTask();
             case TRANSFER -> TransferLeadershipTask.read(in);
             case CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
@@ -224,7 +224,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
             case OPEN_SESSION -> OpenSessionTask.read(in);
             case REQUIRE_VERSION -> gate.readTask(in);
             case CLOSE_SESSION -> CloseSessionTask.read(in);
-            case DELIVER -> new DeliverMessagesTask(MessageBatch.read(in), messages);
+            case DELIVER -> new DeliverMessagesTask(InterGroupMessageBatch.read(in), messages);
             case EFFECTS -> EffectAdminTask.read(in, effects);
             case INQUIRE_EFFECTS -> EffectQueryTask.read(in, effects.state());
             default -> throw new MalformedException("kind", kind + " is not known here");
@@ -232,7 +232,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     }
 
     private <T extends @Nullable Object> void perform(
-            TaskCodec.Head head, LeaderTask<T> task, CommandRequirements needed, Responder responder) {
+            LeaderTaskCodec.Head head, LeaderTask<T> task, CommandAppendPreconditions needed, Responder responder) {
         long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
         Reply<T> reply = new EncodingReply<>(task, deadlineNanos, responder);
         LeaderTaskContext local = context.get();
@@ -248,7 +248,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
                 long leader = node.leader();
                 var unused = route.relay(task, local, Math.max(1, deadlineNanos - route.nanoTime()))
                         .thenAccept(answer -> responder.answer(
-                                head.namesLeader() ? new TaskCodec.Relayed(leader, answer).encode() : answer));
+                                head.namesLeader() ? new LeaderTaskCodec.Relayed(leader, answer).encode() : answer));
             });
         } else if (local.node().view().leader() != node.id()) {
             // The caller mistook this node for the leader, and retries once it knows the right one.
@@ -259,7 +259,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     }
 
     /** Sends a task's outcome to its remote caller. */
-    private final class EncodingReply<T extends @Nullable Object> implements SessionReply<T>, LongPollReply {
+    private final class EncodingReply<T extends @Nullable Object> implements SessionCommandCallback<T>, LongPollResponseCallback {
         private final LeaderTask<T> task;
         private final long deadlineNanos;
         private final Responder responder;
@@ -272,7 +272,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
 
         @Override
         public void done(T result) {
-            byte[] answer = TaskCodec.result(task, result, settings.group);
+            byte[] answer = LeaderTaskCodec.result(task, result, settings.group);
             if (task.kind() == CallKind.QUERY) {
                 responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
             } else {
@@ -282,12 +282,12 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
 
         @Override
         public void refusedByLog(Failure refusal) {
-            responder.answer(TaskCodec.refusalByLog(refusal));
+            responder.answer(LeaderTaskCodec.refusalByLog(refusal));
         }
 
         @Override
         public void failed(Failure failure) {
-            responder.answer(TaskCodec.failure(failure));
+            responder.answer(LeaderTaskCodec.failure(failure));
         }
 
         @Override

@@ -5,7 +5,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.future.StopFuture;
+import dev.coracle.internal.future.MemberShutdownFuture;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -33,11 +33,11 @@ public final class MemberResources {
     final MemberLogger log;
     final World.Threads threads;
     final CallbackDispatcher callbacks;
-    final StopFuture stoppedForApplication;
+    final MemberShutdownFuture stoppedForApplication;
     final ListenerNotifier listeners;
 
     private final Runnable unlock;
-    private final StopCallbacks stopCallbacks = new StopCallbacks();
+    private final ShutdownCallbackRunner stopCallbacks = new ShutdownCallbackRunner();
     private volatile long id;
 
     /** The components to close at shutdown, in order, before the files are unlocked. */
@@ -61,7 +61,7 @@ public final class MemberResources {
         this.unlock = unlock;
         log = new MemberLogger(settings.group);
         timing = MemberTiming.of(settings, clock);
-        stoppedForApplication = new StopFuture(callbacks);
+        stoppedForApplication = new MemberShutdownFuture(callbacks);
         timer = new RequestTimer(
                 threads.forPurpose(World.Purpose.TIMERS).worker("coracle-timer-" + name, lifecycle::fail));
         worker = threads.worker("coracle-worker-" + name, lifecycle::fail);

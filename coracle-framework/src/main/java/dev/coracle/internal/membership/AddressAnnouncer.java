@@ -6,11 +6,11 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.request.RetryingRequest;
@@ -37,7 +37,7 @@ public final class AddressAnnouncer {
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final MembershipView view;
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final Caller caller;
     private final World.Worker worker;
     private final MemberTiming timing;
@@ -49,7 +49,7 @@ public final class AddressAnnouncer {
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             MembershipView view,
-            LeaderRoute route,
+            LeaderRequestRouter route,
             Caller caller,
             World.Worker worker,
             MemberTiming timing) {
@@ -64,7 +64,7 @@ public final class AddressAnnouncer {
     }
 
     void announce() {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         MemberTable.Details known = replica.membership().table().member(node.id());
         if (known == null || node.get() == null || node.hasStopped()) {
             return;

@@ -9,7 +9,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.request.VoidLeaderTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -20,7 +20,7 @@ import dev.coracle.node.Reply;
  * Records a member's address in the Raft log. Also records the member's data directory ID (incarnation) if the log does
  * not have it yet.
  */
-public record AnnounceAddressTask(long id, String address, long incarnation) implements VoidTask {
+public record AnnounceAddressTask(long id, String address, long incarnation) implements VoidLeaderTask {
     public AnnounceAddressTask {
         AddressValidator.require("address", address, 1);
     }

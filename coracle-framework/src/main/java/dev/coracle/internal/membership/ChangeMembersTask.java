@@ -186,9 +186,9 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         }
         ConfChangeTransition transition =
                 resolved.size() > 1 ? ConfChangeTransition.JOINT_EXPLICIT : ConfChangeTransition.AUTO;
-        MajorityCheck.Need need = isSelfPromotion() && local.rules().waitsForSilentVoters()
-                ? MajorityCheck.Need.ALL
-                : MajorityCheck.Need.MAJORITY;
+        NewVoterQuorumCheck.Need need = isSelfPromotion() && local.rules().waitsForSilentVoters()
+                ? NewVoterQuorumCheck.Need.ALL
+                : NewVoterQuorumCheck.Need.MAJORITY;
         MembershipChangeRunner.Goal goal =
                 new MembershipChangeRunner.Goal(resolved, updates, transition, need, List.of());
         new MembershipChangeRunner(local, goal, deadlineNanos, ReplyCallbacks.onDone(reply, done -> reply.done(ids)))

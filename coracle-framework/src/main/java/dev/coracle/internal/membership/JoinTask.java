@@ -9,7 +9,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.request.VoidLeaderTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.rpc.RpcCalls;
@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Adds a node that has already reserved its ID to the cluster. */
-public record JoinTask(long id, String address, long incarnation) implements VoidTask {
+public record JoinTask(long id, String address, long incarnation) implements VoidLeaderTask {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The timeout of the leader's call to the joining node. */
@@ -168,7 +168,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
             String text = aboutAddress(address) + refusal;
             boolean busy = RpcCalls.is(CallException.Kind.DEADLINE, error)
                     || RpcCalls.is(CallException.Kind.OVERLOADED, error);
-            reply.failed(busy ? MajorityCheck.retryable(text) : ReplyCallbacks.refused(text));
+            reply.failed(busy ? NewVoterQuorumCheck.retryable(text) : ReplyCallbacks.refused(text));
             return;
         }
         JoiningNodeInfo found = joiner;
@@ -272,7 +272,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
                 changes,
                 Map.of(id, new MemberTable.Details(address, incarnation)),
                 ConfChangeTransition.AUTO,
-                type == ConfChangeType.ADD_NODE ? MajorityCheck.Need.ALL : MajorityCheck.Need.MAJORITY,
+                type == ConfChangeType.ADD_NODE ? NewVoterQuorumCheck.Need.ALL : NewVoterQuorumCheck.Need.MAJORITY,
                 unawaited);
         Reply<VoidResult> added = ReplyCallbacks.onDone(reply, done -> {
             if (joiner.replaces() != 0) {

@@ -10,7 +10,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
@@ -38,7 +38,7 @@ public final class LearnerPromoter {
 
     private final RaftNodeHolder node;
     private final ReplicatedState<?, ?> replica;
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
     private final MemberTiming timing;
@@ -60,7 +60,7 @@ public final class LearnerPromoter {
     public LearnerPromoter(
             RaftNodeHolder node,
             ReplicatedState<?, ?> replica,
-            LeaderRoute route,
+            LeaderRequestRouter route,
             MemberLifecycle lifecycle,
             World.Worker worker,
             MemberTiming timing,

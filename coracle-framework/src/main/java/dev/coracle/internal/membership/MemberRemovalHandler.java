@@ -7,7 +7,7 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
@@ -21,7 +21,7 @@ public final class MemberRemovalHandler {
     private final long id;
     private final GroupStorage storage;
     private final MemberLifecycle lifecycle;
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final World.Worker worker;
     private final RequestTimer timer;
     private final MemberTiming timing;
@@ -33,7 +33,7 @@ public final class MemberRemovalHandler {
             long id,
             GroupStorage storage,
             MemberLifecycle lifecycle,
-            LeaderRoute route,
+            LeaderRequestRouter route,
             World.Worker worker,
             RequestTimer timer,
             MemberTiming timing) {

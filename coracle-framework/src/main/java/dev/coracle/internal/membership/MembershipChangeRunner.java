@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one membership change on the leader. The set of voters is changed with a single log entry, after a
- * {@link MajorityCheck}. Up to two preparatory steps protect the quorum:
+ * {@link NewVoterQuorumCheck}. Up to two preparatory steps protect the quorum:
  *
  * <ul>
  *   <li>If a majority will depend on a new voter, that node is first added as a learner, so that it can catch up.
@@ -58,11 +58,11 @@ public final class MembershipChangeRunner {
             List<ConfChangeSingle> changes,
             Map<Long, MemberTable.Details> updates,
             ConfChangeTransition transition,
-            MajorityCheck.Need need,
+            NewVoterQuorumCheck.Need need,
             List<Long> unawaited) {
         /** Returns the goal for an operator's change that records no new addresses. */
         static Goal of(List<ConfChangeSingle> changes) {
-            return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, MajorityCheck.Need.MAJORITY, List.of());
+            return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, NewVoterQuorumCheck.Need.MAJORITY, List.of());
         }
     }
 
@@ -138,7 +138,7 @@ public final class MembershipChangeRunner {
             fail(refusal);
         } else if (change.gaining().isEmpty() && change.losing().isEmpty()) {
             finish(current);
-        } else if (change.newcomers().isEmpty() || goal.need() == MajorityCheck.Need.ALL) {
+        } else if (change.newcomers().isEmpty() || goal.need() == NewVoterQuorumCheck.Need.ALL) {
             check(change, deadlineNanos, ReplyCallbacks.of(proven -> changeVoters(change), this::fail));
         } else if (change.hasMajority(VoterChange.without(change.voters(), change.newcomers()))) {
             long nowNanos = local.clock().nanoTime();
@@ -172,7 +172,7 @@ public final class MembershipChangeRunner {
 
     private @Nullable Failure refusal(VoterChange change) {
         if (change.before().isJoint()) {
-            return MajorityCheck.retryable("the configuration is joint and must be left first");
+            return NewVoterQuorumCheck.retryable("the configuration is joint and must be left first");
         }
         if (change.voters().isEmpty()) {
             return ReplyCallbacks.refused("no voter would be left, and without one there is no cluster");
@@ -198,7 +198,7 @@ public final class MembershipChangeRunner {
     private void check(VoterChange change, long checkDeadlineNanos, Reply<List<Long>> proven) {
         Reply<VoidResult> next = ReplyCallbacks.onDone(
                 proven,
-                possible -> new MajorityCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven).begin());
+                possible -> new NewVoterQuorumCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven).begin());
         local.rules()
                 .checkRelease(
                         VoterChange.without(change.losing(), goal.unawaited()), change.voters(), deadlineNanos, next);

@@ -5,7 +5,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -93,8 +93,8 @@ public final class MembershipRecorder {
                 peers.put(other, address == null ? "" : address);
             });
             directory.change(file -> {
-                boolean joined = table.member(id) != null && file.state() == ClusterFile.State.JOINING;
-                ClusterFile.State state = joined ? ClusterFile.State.MEMBER : file.state();
+                boolean joined = table.member(id) != null && file.state() == ClusterIdentityFile.State.JOINING;
+                ClusterIdentityFile.State state = joined ? ClusterIdentityFile.State.MEMBER : file.state();
                 return protocol.remember(file.withState(state).withPeers(peers), table);
             });
             if (table.member(id) != null) {

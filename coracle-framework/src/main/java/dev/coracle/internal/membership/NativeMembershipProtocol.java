@@ -2,7 +2,7 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.Member;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.DivergenceDetector;
@@ -23,8 +23,8 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
     private final DataDirectory directory;
     private final AddressAnnouncer announcer;
     private final LearnerPromoter promotion;
-    private final LeaderlessPeerSearch search;
-    private final MovedMemberSearch movedSearch;
+    private final PeerAddressRediscovery search;
+    private final ChangedMemberAddressSearch movedSearch;
     private final MemberRemovalHandler departure;
     private final boolean learner;
 
@@ -39,8 +39,8 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
             DataDirectory directory,
             AddressAnnouncer announcer,
             LearnerPromoter promotion,
-            LeaderlessPeerSearch search,
-            MovedMemberSearch movedSearch,
+            PeerAddressRediscovery search,
+            ChangedMemberAddressSearch movedSearch,
             MemberRemovalHandler departure,
             boolean learner,
             boolean host) {
@@ -56,18 +56,18 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
     }
 
     @Override
-    public Membership initialMembership(ClusterFile file) {
+    public Membership initialMembership(ClusterIdentityFile file) {
         return Membership.NONE;
     }
 
     @Override
-    public boolean needsConfirmation(ClusterFile file) {
-        return file.state() == ClusterFile.State.NEW && file.firstMembers().size() > 1 && !file.knowsAllFounders();
+    public boolean needsConfirmation(ClusterIdentityFile file) {
+        return file.state() == ClusterIdentityFile.State.NEW && file.firstMembers().size() > 1 && !file.knowsAllFounders();
     }
 
     @Override
     public void configure(NodeConfig.Builder config) {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         config.bootstrap(bootstrap(file))
                 .durableCommits(host)
                 // Let membership entries, and all entries of a host's root group, use the reserved disk space. An
@@ -78,7 +78,7 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
                 .heartbeatNotes(new DivergenceDetector(replica.hash(), file::id, replica::membership, replica.log()));
     }
 
-    private static List<Bootstrap.Peer> bootstrap(ClusterFile file) {
+    private static List<Bootstrap.Peer> bootstrap(ClusterIdentityFile file) {
         List<Bootstrap.Peer> bootstrap = new ArrayList<>();
         boolean alone = file.firstMembers().size() == 1;
         for (boolean learner : new boolean[] {false, true}) {
@@ -97,7 +97,7 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
     }
 
     @Override
-    public CompletableFuture<VoidResult> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+    public CompletableFuture<VoidResult> join(ClusterIdentityFile file, List<String> addresses, long deadlineNanos)
             throws StorageException {
         // Persist these flags before joining. Otherwise a crash could leave a learner that never requests its
         // promotion.

@@ -7,7 +7,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.request.VoidLeaderTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.rpc.RpcCalls;
@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  * Removes a host that has permanently lost its data, without waiting for its replicas to move elsewhere. The task is
  * refused if the host responds.
  */
-public record RemoveLostHostTask(long id) implements VoidTask {
+public record RemoveLostHostTask(long id) implements VoidLeaderTask {
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     @Override
@@ -79,7 +79,7 @@ public record RemoveLostHostTask(long id) implements VoidTask {
                 List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)),
                 Map.of(),
                 ConfChangeTransition.AUTO,
-                MajorityCheck.Need.MAJORITY,
+                NewVoterQuorumCheck.Need.MAJORITY,
                 List.of(id));
         new MembershipChangeRunner(local, goal, deadlineNanos, reply).advance(current);
     }

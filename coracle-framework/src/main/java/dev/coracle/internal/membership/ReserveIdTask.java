@@ -1,6 +1,6 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
@@ -55,7 +55,7 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
     private static void ticket(long id, LeaderTaskContext local, Reply<JoinTicket> reply) {
         SortedMap<Long, String> peers = MemberIds.byId();
         local.replica().membership().table().members().forEach((member, known) -> peers.put(member, known.address()));
-        GroupIdentity leader = local.identity();
+        GroupMemberIdentity leader = local.identity();
         reply.done(new JoinTicket(leader.clusterId(), id, leader.id(), peers, leader.kind()));
     }
 

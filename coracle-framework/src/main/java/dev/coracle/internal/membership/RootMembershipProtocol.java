@@ -2,7 +2,7 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.StorageException;
@@ -21,13 +21,13 @@ public interface RootMembershipProtocol extends MembershipProtocol {
      *
      * @throws StartException if the dialect does not support this member's address
      */
-    Membership initialMembership(ClusterFile file) throws StartException;
+    Membership initialMembership(ClusterIdentityFile file) throws StartException;
 
     /**
      * Returns whether this member may vote only after the other initial members have confirmed that its ID has not been
      * used before.
      */
-    boolean needsConfirmation(ClusterFile file);
+    boolean needsConfirmation(ClusterIdentityFile file);
 
     /**
      * Asks the cluster to add this member.
@@ -35,7 +35,7 @@ public interface RootMembershipProtocol extends MembershipProtocol {
      * @param addresses the addresses of other members
      * @return a future that completes when the leader acknowledges the join, or fails with a {@link StartException}
      */
-    CompletableFuture<VoidResult> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+    CompletableFuture<VoidResult> join(ClusterIdentityFile file, List<String> addresses, long deadlineNanos)
             throws StorageException;
 
     /**
@@ -54,7 +54,7 @@ public interface RootMembershipProtocol extends MembershipProtocol {
      * Returns a copy of the cluster file with any membership data added that this protocol does not store in the Raft
      * log.
      */
-    default ClusterFile remember(ClusterFile file, MemberTable table) {
+    default ClusterIdentityFile remember(ClusterIdentityFile file, MemberTable table) {
         return file;
     }
 

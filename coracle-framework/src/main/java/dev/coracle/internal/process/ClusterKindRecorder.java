@@ -1,7 +1,7 @@
 package dev.coracle.internal.process;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.RaftNodeHolder;
@@ -27,7 +27,7 @@ final class ClusterKindRecorder {
             DataDirectory directory,
             World.Worker worker) {
         var unused = replayed.found().thenAccept(evidence -> {
-            if (node.wasRecovered(evidence.index()) && ClusterKinds.match(own, evidence.kind())) {
+            if (node.wasRecovered(evidence.index()) && ClusterKindMatcher.match(own, evidence.kind())) {
                 worker.execute(() -> write(evidence.kind(), directory));
             }
         });

@@ -9,13 +9,13 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.InitialMemberIdCheck;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.NodeStarter;
+import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.JoinTask;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -39,7 +39,7 @@ final class MemberStarter {
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final NodeStarter nodeStart;
+    private final RaftNodeStarter nodeStart;
     private final RaftNodeHolder node;
     private final MembershipView members;
     private final RootMembershipProtocol protocol;
@@ -53,7 +53,7 @@ final class MemberStarter {
     private final Runnable onNodeStarted;
 
     MemberStarter(
-            NodeStarter nodeStart,
+            RaftNodeStarter nodeStart,
             RaftNodeHolder node,
             MembershipView members,
             RootMembershipProtocol protocol,
@@ -81,7 +81,7 @@ final class MemberStarter {
 
     /** Starts the member, and returns when it participates in the cluster or is only waiting for other members. */
     void start(MemberConfiguration<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         LOG.info(
                 "{} of cluster \"{}\" starts at {} in {}",
                 MemberIds.nameOf(file.id()),
@@ -94,7 +94,7 @@ final class MemberStarter {
             run();
             nodeStart.awaitRestored();
         }
-        if (directory.member().state() == ClusterFile.State.JOINING) {
+        if (directory.member().state() == ClusterIdentityFile.State.JOINING) {
             join(settings, deadlineNanos);
         }
     }
@@ -103,7 +103,7 @@ final class MemberStarter {
      * Starts an initial member once a majority of the other initial members have confirmed its ID. Blocks only until
      * each of those members has been called once, and then continues in the background.
      */
-    private void runConfirmed(ClusterFile file) throws StartException, StorageException {
+    private void runConfirmed(ClusterIdentityFile file) throws StartException, StorageException {
         InitialMemberIdCheck check = InitialMemberIdCheck.begin(caller, worker, timing.clock(), file);
         node.delayedBy(check::progress);
         CompletableFuture<VoidResult> running = check.confirmed().thenApply(confirmed -> {
@@ -133,8 +133,8 @@ final class MemberStarter {
     }
 
     private void run() throws StorageException, StartException {
-        ClusterFile file = directory.member();
-        boolean fresh = file.state() == ClusterFile.State.NEW;
+        ClusterIdentityFile file = directory.member();
+        boolean fresh = file.state() == ClusterIdentityFile.State.NEW;
         if (!fresh && !directory.holdsLog()) {
             throw new StorageException(
                     "the log in " + directory.log() + " is missing, and with it what " + MemberIds.nameOf(file.id())
@@ -147,8 +147,8 @@ final class MemberStarter {
         onNodeStarted.run();
     }
 
-    private static boolean leadsFirst(ClusterFile file, boolean fresh) {
-        boolean alone = file.state() != ClusterFile.State.JOINING
+    private static boolean leadsFirst(ClusterIdentityFile file, boolean fresh) {
+        boolean alone = file.state() != ClusterIdentityFile.State.JOINING
                 && file.peers().size() == 1
                 && file.peers().containsKey(file.id());
         boolean chosen = file.firstMembers().stream()

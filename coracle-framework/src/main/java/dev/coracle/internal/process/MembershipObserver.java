@@ -2,7 +2,7 @@ package dev.coracle.internal.process;
 
 import dev.coracle.internal.local.LateBoundNetwork;
 import dev.coracle.internal.local.MemberAddressTracker;
-import dev.coracle.internal.member.GroupObserver;
+import dev.coracle.internal.member.GroupStateChangeDispatcher;
 import dev.coracle.internal.membership.MembershipRecorder;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.state.MemberTable;
@@ -20,7 +20,7 @@ final class MembershipObserver {
     private final RootMembershipProtocol protocol;
     private final MembershipRecorder recorder;
     private final DirectoryMinimumVersion floor;
-    private final GroupObserver group;
+    private final GroupStateChangeDispatcher group;
 
     /** The last applied membership. */
     private Membership last = Membership.NONE;
@@ -32,7 +32,7 @@ final class MembershipObserver {
             RootMembershipProtocol protocol,
             MembershipRecorder recorder,
             DirectoryMinimumVersion floor,
-            GroupObserver group) {
+            GroupStateChangeDispatcher group) {
         this.id = id;
         this.contacts = contacts;
         this.network = network;

@@ -5,15 +5,15 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.BootstrapDiscovery;
 import dev.coracle.internal.membership.JoinTicket;
-import dev.coracle.internal.raftify.RaftifyTicket;
+import dev.coracle.internal.raftify.RaftifyJoinTicket;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -59,7 +59,7 @@ final class NewMemberInitializer {
     }
 
     /** Returns the member's first cluster file, which the caller stores. */
-    ClusterFile create(long deadlineNanos) throws StartException, StorageException {
+    ClusterIdentityFile create(long deadlineNanos) throws StartException, StorageException {
         return settings.mode instanceof MemberConfiguration.Mode.Founders ? foundOrJoin() : byMode(deadlineNanos);
     }
 
@@ -67,11 +67,11 @@ final class NewMemberInitializer {
      * Waits until this process can bootstrap a cluster with the other initial members, or has been given an ID in their
      * existing cluster.
      */
-    private ClusterFile foundOrJoin() throws StartException, StorageException {
+    private ClusterIdentityFile foundOrJoin() throws StartException, StorageException {
         try (BootstrapDiscovery search = new BootstrapDiscovery(settings, world, worker, directory, stopped)) {
             while (true) {
                 BootstrapDiscovery.Outcome outcome = search.next();
-                ClusterFile file = outcome instanceof BootstrapDiscovery.Outcome.Join join
+                ClusterIdentityFile file = outcome instanceof BootstrapDiscovery.Outcome.Join join
                         ? tryToJoin(join.addresses(), search)
                         : founder((BootstrapDiscovery.Outcome.Found) outcome);
                 if (file != null && search.decide()) {
@@ -81,7 +81,7 @@ final class NewMemberInitializer {
         }
     }
 
-    private @Nullable ClusterFile tryToJoin(List<String> addresses, BootstrapDiscovery search) throws StartException {
+    private @Nullable ClusterIdentityFile tryToJoin(List<String> addresses, BootstrapDiscovery search) throws StartException {
         long deadlineNanos = world.clock().nanoTime() + settings.requestTimeout.toNanos();
         try {
             return join(addresses, directory.promisedIncarnation(), deadlineNanos);
@@ -95,11 +95,11 @@ final class NewMemberInitializer {
         }
     }
 
-    private ClusterFile founder(BootstrapDiscovery.Outcome.Found cluster) throws StartException {
+    private ClusterIdentityFile founder(BootstrapDiscovery.Outcome.Found cluster) throws StartException {
         List<Member> members = cluster.members();
         long incarnation = directory.promisedIncarnation();
         long id = self(members).id();
-        ClusterFile file = file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
+        ClusterIdentityFile file = file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
         for (int i = 0; i < members.size(); i++) {
             file = file.withConfirmed(
                     members.get(i).id(), cluster.incarnations().get(i));
@@ -107,7 +107,7 @@ final class NewMemberInitializer {
         return members.size() == 1 && settings.isOnDisk() ? file.withFloor(CompatibilityVersion.CHECKPOINTS) : file;
     }
 
-    private ClusterFile byMode(long deadlineNanos) throws StartException {
+    private ClusterIdentityFile byMode(long deadlineNanos) throws StartException {
         long incarnation = random();
         Dialect dialect = settings.dialect == null ? Dialect.NATIVE : settings.dialect;
         if (settings.mode instanceof MemberConfiguration.Mode.Listed listed) {
@@ -134,7 +134,7 @@ final class NewMemberInitializer {
         // If the system picks the port, the real address is written with the first log entry.
         Member only = Member.voter(id, settings.raftAddress);
         long clusterId = newClusterId(dialect, List.of(only));
-        ClusterFile founded = file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
+        ClusterIdentityFile founded = file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
         // Require checkpoints from the start, so that no member with an on-heap state machine joins before the log
         // requires them.
         return settings.isOnDisk() ? founded.withFloor(CompatibilityVersion.CHECKPOINTS) : founded;
@@ -152,29 +152,29 @@ final class NewMemberInitializer {
         return first.size() == 1 ? ClusterIds.founded(world.timeMillis(), random()) : clusterIdOf(first);
     }
 
-    private ClusterFile join(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
+    private ClusterIdentityFile join(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
         Dialect detected = seeds.dialectOf(addresses, deadlineNanos);
         if (settings.dialect != null && settings.dialect != detected) {
-            throw contradiction(settings.name("dialect") + ": " + ClusterFile.dialectText(settings.dialect)
-                    + " is not what " + addresses + " speak, " + ClusterFile.dialectText(detected));
+            throw contradiction(settings.name("dialect") + ": " + ClusterIdentityFile.dialectText(settings.dialect)
+                    + " is not what " + addresses + " speak, " + ClusterIdentityFile.dialectText(detected));
         }
         if (detected == Dialect.RAFT_RS) {
-            RaftifyTicket ticket = seeds.raftifyTicket(addresses, deadlineNanos);
+            RaftifyJoinTicket ticket = seeds.raftifyTicket(addresses, deadlineNanos);
             List<Member> members = ticket.members();
             return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
         }
         JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
-        if (!ClusterKinds.mayShareCluster(settings.kind, ticket.kind())) {
+        if (!ClusterKindMatcher.mayShareCluster(settings.kind, ticket.kind())) {
             // The cluster runs a different kind of application. The contacted member did not detect this itself,
             // because it runs an older version than its leader or does not know the application's name.
             throw new StartException(
                     StartException.Kind.REFUSED,
                     settings.name("join") + ": the cluster at " + addresses + " runs "
-                            + ClusterKinds.describe(ticket.kind()) + ", but this member runs "
-                            + ClusterKinds.describe(settings.kind) + ". Correct the address");
+                            + ClusterKindMatcher.describe(ticket.kind()) + ", but this member runs "
+                            + ClusterKindMatcher.describe(settings.kind) + ". Correct the address");
         }
         return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers())
-                .withKind(ClusterKinds.moreSpecific(settings.kind, ticket.kind()));
+                .withKind(ClusterKindMatcher.moreSpecific(settings.kind, ticket.kind()));
     }
 
     private void requireOtherAddress(List<String> addresses) throws StartException {
@@ -185,30 +185,30 @@ final class NewMemberInitializer {
         }
     }
 
-    private ClusterFile file(
+    private ClusterIdentityFile file(
             Dialect dialect,
             long clusterId,
             long id,
             long incarnation,
             List<Member> first,
             SortedMap<Long, String> peers) {
-        return new ClusterFile(
+        return new ClusterIdentityFile(
                 dialect,
                 clusterId,
                 settings.clusterName,
                 id,
                 incarnation,
-                ClusterFile.State.NEW,
+                ClusterIdentityFile.State.NEW,
                 "",
                 first,
                 peers,
                 MemberIds.byId(),
-                ClusterFile.Past.NONE,
+                ClusterIdentityFile.Past.NONE,
                 settings.isHost() ? CompatibilityVersion.ofHosts(false) : CompatibilityVersion.NONE,
                 settings.kind,
                 dialect == Dialect.NATIVE && !first.isEmpty()
-                        ? new ClusterFile.Founding(first.size(), CompatibilityVersion.LEVEL)
-                        : ClusterFile.Founding.NONE);
+                        ? new ClusterIdentityFile.Founding(first.size(), CompatibilityVersion.LEVEL)
+                        : ClusterIdentityFile.Founding.NONE);
     }
 
     private static SortedMap<Long, String> addresses(List<Member> members) {

@@ -5,7 +5,7 @@ import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.MemberConnectionAdmission;
 import dev.coracle.internal.member.GroupCallDispatcher;
@@ -24,7 +24,7 @@ final class ProcessCallDispatcher implements CallHandler {
     private final MemberConnectionAdmission admission;
     private final DirectoryMinimumVersion floor;
     private final BackupSender backups;
-    private final BackupRecorder lastBackup;
+    private final LastBackupTimeRecorder lastBackup;
     private final World.Worker worker;
     private final MemberConfiguration<?, ?, ?> settings;
     private final DataDirectory directory;
@@ -34,7 +34,7 @@ final class ProcessCallDispatcher implements CallHandler {
             MemberConnectionAdmission admission,
             DirectoryMinimumVersion floor,
             BackupSender backups,
-            BackupRecorder lastBackup,
+            LastBackupTimeRecorder lastBackup,
             World.Worker worker,
             MemberConfiguration<?, ?, ?> settings,
             DataDirectory directory) {
@@ -64,7 +64,7 @@ final class ProcessCallDispatcher implements CallHandler {
             switch (CallKind.of(kind)) {
                 case IDENTIFY -> responder.answer(identity().encode());
                 case IDENTIFY_JOINER -> {
-                    if (directory.member().state() == ClusterFile.State.JOINING) {
+                    if (directory.member().state() == ClusterIdentityFile.State.JOINING) {
                         responder.answer(
                                 new JoiningNodeInfo(identity(), settings.replaces, directory.awaitsVote()).encode());
                     } else {
@@ -72,7 +72,7 @@ final class ProcessCallDispatcher implements CallHandler {
                     }
                 }
                 case DIALECT ->
-                    responder.answer(ClusterFile.dialectText(directory.member().dialect())
+                    responder.answer(ClusterIdentityFile.dialectText(directory.member().dialect())
                             .getBytes(StandardCharsets.UTF_8));
                 case PRESENCE -> admission.tellPresence(responder);
                 case VERSION -> floor.handle(new ByteReader(request), responder);
@@ -90,7 +90,7 @@ final class ProcessCallDispatcher implements CallHandler {
     }
 
     private RemoteMemberIdentity identity() {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         return new RemoteMemberIdentity(file.clusterId(), file.id(), file.incarnation());
     }
 }

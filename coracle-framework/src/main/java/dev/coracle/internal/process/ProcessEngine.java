@@ -10,9 +10,9 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.backup.LastBackupTracker;
-import dev.coracle.internal.base.ClusterKinds;
-import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.future.CallbackDispatcher;
@@ -28,13 +28,13 @@ import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.member.NodeStarter;
+import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.AddressAnnouncer;
-import dev.coracle.internal.membership.LeaderlessPeerSearch;
+import dev.coracle.internal.membership.PeerAddressRediscovery;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
-import dev.coracle.internal.membership.MovedMemberSearch;
+import dev.coracle.internal.membership.ChangedMemberAddressSearch;
 import dev.coracle.internal.membership.NativeMembershipProtocol;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.raftify.AddressDiscovery;
@@ -44,8 +44,8 @@ import dev.coracle.internal.raftify.RaftifyLeaderProxy;
 import dev.coracle.internal.raftify.RaftifyMembershipPolicy;
 import dev.coracle.internal.raftify.RaftifyMembershipProtocol;
 import dev.coracle.internal.raftify.RaftifyService;
-import dev.coracle.internal.raftify.RemovalDetector;
-import dev.coracle.internal.request.ForeignLeaderForwarder;
+import dev.coracle.internal.raftify.MemberRemovalDetector;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -58,7 +58,7 @@ import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificateChecker;
-import dev.coracle.internal.version.CheckpointEnabler;
+import dev.coracle.internal.version.CheckpointFormatActivator;
 import dev.coracle.internal.version.DirectoryMinimumVersion;
 import dev.coracle.internal.version.GroupVersions;
 import dev.coracle.internal.version.MemberVersions;
@@ -89,7 +89,7 @@ import org.jspecify.annotations.Nullable;
 public final class ProcessEngine<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final MemberConfiguration<C, R, S> settings;
     private final World world;
-    private final HostingHooks hosting;
+    private final MultiGroupHostingHooks hosting;
     private final DataDirectory directory;
     private final MemberCertificateChecker certificate;
     private final MemberLifecycle lifecycle;
@@ -105,7 +105,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     private final MembershipRecorder recorder;
     private final RootMembershipProtocol protocol;
     private final BackupSender backups;
-    private final BackupRecorder lastBackup;
+    private final LastBackupTimeRecorder lastBackup;
 
     private final RaftNodeHolder node;
     private final GroupEngine<C, R, S> root;
@@ -113,11 +113,11 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     /** Starts a process's components and its root group. See {@link MemberStarter#start} for when this method returns. */
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ProcessEngine<C, R, S> start(
             MemberConfiguration<C, R, S> settings, World world) throws StartException, StorageException {
-        return start(settings, world, HostingHooks.SINGLE);
+        return start(settings, world, MultiGroupHostingHooks.SINGLE);
     }
 
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> ProcessEngine<C, R, S> start(
-            MemberConfiguration<C, R, S> settings, World world, HostingHooks hosting)
+            MemberConfiguration<C, R, S> settings, World world, MultiGroupHostingHooks hosting)
             throws StartException, StorageException {
         DataDirectory directory = open(settings, world.disk());
         MemberResources resources = newResources(settings, world, directory, hosting);
@@ -129,7 +129,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
             }
             MemberCertificateChecker certificate = new MemberCertificateChecker(
                     settings.serverCredentials, settings.channelCredentials, settings.certificateRoles, world.clock());
-            ClusterFile file = new DirectorySetup(
+            ClusterIdentityFile file = new DataDirectoryInitializer(
                             settings, world, resources.worker, directory, resources.lifecycle.stopped())
                     .prepare(deadlineNanos);
             if (settings.mode instanceof MemberConfiguration.Mode.Founders) {
@@ -137,7 +137,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                 // must not use up the time for joining.
                 deadlineNanos = world.clock().nanoTime() + settings.startTimeoutNanos();
             }
-            settings.kind = ClusterKinds.moreSpecific(settings.kind, file.kind());
+            settings.kind = ClusterKindMatcher.moreSpecific(settings.kind, file.kind());
             CodecSchemaFile shape = new CodecSchemaFile(world.disk(), directory);
             shape.check(settings);
             RandomSource backoff = new SplittableRandom(world.random().nextLong())::nextInt;
@@ -173,7 +173,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
      * the data directory.
      */
     private static MemberResources newResources(
-            MemberConfiguration<?, ?, ?> settings, World world, DataDirectory directory, HostingHooks hosting) {
+            MemberConfiguration<?, ?, ?> settings, World world, DataDirectory directory, MultiGroupHostingHooks hosting) {
         try {
             CallbackDispatcher callbacks = new CallbackDispatcher(world.threads(), settings.callbackExecutor);
             String name = String.valueOf(directory.path().getFileName());
@@ -197,7 +197,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
             DataDirectory directory,
             CodecSchemaFile shape,
             MemberCertificateChecker certificate,
-            HostingHooks hosting)
+            MultiGroupHostingHooks hosting)
             throws StorageException {
         this.settings = settings;
         this.world = world;
@@ -208,7 +208,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         worker = resources.worker;
         timer = resources.timer;
         timing = resources.timing;
-        GroupIdentity identity = directory.member().withKind(settings.kind).identity();
+        GroupMemberIdentity identity = directory.member().withKind(settings.kind).identity();
         node = new RaftNodeHolder(identity.id(), lifecycle);
 
         long firstSequence = world.random().nextLong();
@@ -226,7 +226,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         RaftifyForwarder forwarder = raftify == null ? null : newForwarder(raftify);
         GroupContext.DialectRules dialect = raftify == null || forwarder == null
                 ? new GroupContext.DialectRules(
-                        NativeLogFormat.INSTANCE, hosting.leaderRules(), ForeignLeaderForwarder.NONE)
+                        NativeLogFormat.INSTANCE, hosting.leaderRules(), ThirdPartyLeaderForwarder.NONE)
                 : new GroupContext.DialectRules(raftify, new RaftifyMembershipPolicy(), forwarder);
         GroupStorage storage = new RootGroupStorage(settings, world, directory, shape, hosting);
         GroupContext context =
@@ -237,7 +237,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
         backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
         lastBackup =
-                new BackupRecorder(directory, root.view()::members, network, resources.backupWorker, timer, timing);
+                new LastBackupTimeRecorder(directory, root.view()::members, network, resources.backupWorker, timer, timing);
         root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
     }
 
@@ -250,7 +250,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                 directory,
                 announcer,
                 root.newPromotion(0),
-                new LeaderlessPeerSearch(
+                new PeerAddressRediscovery(
                         node,
                         root.replica(),
                         directory,
@@ -261,7 +261,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                         worker,
                         timing,
                         seeds),
-                new MovedMemberSearch(node, root.replica(), contacts, root.route(), worker, timing, seeds),
+                new ChangedMemberAddressSearch(node, root.replica(), contacts, root.route(), worker, timing, seeds),
                 root.departure(),
                 settings.learner,
                 settings.isHost());
@@ -285,7 +285,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                 recorder,
                 new AddressDiscovery(
                         node, root.replica(), directory, contacts, root.view(), format, network, worker, timing),
-                new RemovalDetector(
+                new MemberRemovalDetector(
                         node, root.replica(), contacts, root.departure(), worker, network, timing.electionNanos()),
                 forwarder,
                 network,
@@ -305,7 +305,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
 
     private void run(RandomSource backoff, long startNonce, long deadlineNanos)
             throws StartException, StorageException {
-        NodeStarter nodeStart = root.prepare();
+        RaftNodeStarter nodeStart = root.prepare();
         Network bound = bind(directory.member(), backoff);
         network.set(bound);
         StopReason early = lifecycle.stopReason();
@@ -314,7 +314,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
             bound.close();
             throw BlockingWaits.stoppedDuringStart(early);
         }
-        ClusterFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
+        ClusterIdentityFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
         bound.advertise(file.address());
         certificate.watch(file.id(), file.address(), worker);
         bound.tellStarts(directory.recordStart(startNonce));
@@ -349,12 +349,12 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
             ClusterKindRecorder.watch(replica.replayedKind(), settings.kind, node, directory, worker);
         }
         if (settings.isOnDisk()) {
-            new CheckpointEnabler(node, replica, root.gate(), worker, timing).poll();
+            new CheckpointFormatActivator(node, replica, root.gate(), worker, timing).poll();
         }
     }
 
     /** Opens the port. Calls may arrive even before this returns. */
-    private Network bind(ClusterFile file, RandomSource backoff) throws StartException {
+    private Network bind(ClusterIdentityFile file, RandomSource backoff) throws StartException {
         ReplicatedState<C, R> replica = root.replica();
         CopiedDirectoryDetector copies = new CopiedDirectoryDetector(contacts, directory, lifecycle, worker, timing);
         MemberConnectionAdmission admission =
@@ -402,7 +402,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         }
     }
 
-    private String advertisedAddress(ClusterFile file, Network bound) {
+    private String advertisedAddress(ClusterIdentityFile file, Network bound) {
         if (settings.advertiseAddress != null) {
             return settings.advertiseAddress;
         }
@@ -424,12 +424,12 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
 
     /** Provides the process's components to its root group. */
     private final class RootContext implements GroupContext {
-        private final GroupIdentity identity;
+        private final GroupMemberIdentity identity;
         private final DialectRules dialect;
         private final GroupStorage storage;
         private final RequiredVersionRaiser raise;
 
-        RootContext(GroupIdentity identity, DialectRules dialect, GroupStorage storage, RequiredVersionRaiser raise) {
+        RootContext(GroupMemberIdentity identity, DialectRules dialect, GroupStorage storage, RequiredVersionRaiser raise) {
             this.identity = identity;
             this.dialect = dialect;
             this.storage = storage;
@@ -437,7 +437,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         }
 
         @Override
-        public GroupIdentity identity() {
+        public GroupMemberIdentity identity() {
             return identity;
         }
 

@@ -5,13 +5,13 @@ import dev.coracle.LogStoreFactory;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.EffectAgreementFile;
-import dev.coracle.internal.effects.state.MatchedDigestStore;
+import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.LogStore;
@@ -30,7 +30,7 @@ record RootGroupStorage(
         World world,
         DataDirectory directory,
         CodecSchemaFile shape,
-        HostingHooks hosting)
+        MultiGroupHostingHooks hosting)
         implements GroupStorage {
     /**
      * The capacity of an in-memory log, as a multiple of the number of log bytes that the node keeps between snapshots.
@@ -43,26 +43,26 @@ record RootGroupStorage(
     private static final long MAX_BYTES = 1L << 50;
 
     @Override
-    public MemberStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
             throws StorageException {
-        MemberStores shared = hosting.rootStores(machine);
+        MemberLogAndSnapshotStores shared = hosting.rootStores(machine);
         if (shared != null) {
             return shared;
         }
         if (settings.inMemory) {
             MemorySnapshotStore snapshots = new MemorySnapshotStore();
             long bytes = MEMORY_CAPACITY_FACTOR * (Math.min(settings.snapshotBytes, MAX_BYTES) + IN_FLIGHT_BYTES);
-            return MemberStores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
+            return MemberLogAndSnapshotStores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
         }
-        FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberStores.GROUP);
-        MemberStores.LogOpener log = logOpener(snapshots);
+        FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberLogAndSnapshotStores.GROUP);
+        MemberLogAndSnapshotStores.LogOpener log = logOpener(snapshots);
         if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
-            return MemberStores.ofStreams(snapshots, machine, log);
+            return MemberLogAndSnapshotStores.ofStreams(snapshots, machine, log);
         }
-        return MemberStores.ofCheckpoints(onDisk, world.disk(), directory.path(), snapshots, log, member);
+        return MemberLogAndSnapshotStores.ofCheckpoints(onDisk, world.disk(), directory.path(), snapshots, log, member);
     }
 
-    private MemberStores.LogOpener logOpener(FileSnapshotStore snapshots) {
+    private MemberLogAndSnapshotStores.LogOpener logOpener(FileSnapshotStore snapshots) {
         LogStoreFactory factory = settings.logStore;
         if (factory == null) {
             WalOptions options = WalOptions.DEFAULTS
@@ -78,20 +78,20 @@ record RootGroupStorage(
     }
 
     @Override
-    public void markRunning(MemberStores stores, long term) throws StorageException {
+    public void markRunning(MemberLogAndSnapshotStores stores, long term) throws StorageException {
         shape.store();
-        ClusterFile.State state = directory.member().state();
-        if (state == ClusterFile.State.NEW) {
+        ClusterIdentityFile.State state = directory.member().state();
+        if (state == ClusterIdentityFile.State.NEW) {
             // Record that the node may vote from now on. If its log is later found to be empty, the log was lost, and
             // the node must not start as if it were new.
             directory.change(known ->
-                    known.withState(known.isFirstMember() ? ClusterFile.State.MEMBER : ClusterFile.State.JOINING));
+                    known.withState(known.isFirstMember() ? ClusterIdentityFile.State.MEMBER : ClusterIdentityFile.State.JOINING));
         }
-        if (state == ClusterFile.State.JOINING && term == 0) {
+        if (state == ClusterIdentityFile.State.JOINING && term == 0) {
             // This node has never run as a member, so any snapshot that lists it is left over from an interrupted
             // transfer from a leader. Delete those to make room for the next transfer. Keep all other snapshots,
             // because they were in the directory before and may be the last copy of some state.
-            ClusterFile self = directory.member();
+            ClusterIdentityFile self = directory.member();
             stores.deleteSnapshotsNaming(self.id(), self.incarnation());
         }
     }
@@ -113,7 +113,7 @@ record RootGroupStorage(
 
     @Override
     public void markLeft() throws StorageException {
-        directory.change(file -> file.withState(ClusterFile.State.LEFT));
+        directory.change(file -> file.withState(ClusterIdentityFile.State.LEFT));
     }
 
     @Override
@@ -132,10 +132,10 @@ record RootGroupStorage(
     }
 
     @Override
-    public MatchedDigestStore agreements() {
-        ClusterFile self = directory.member();
+    public VerifiedDigestIndexStore agreements() {
+        ClusterIdentityFile self = directory.member();
         return settings.inMemory
-                ? MatchedDigestStore.NONE
-                : new EffectAgreementFile(world.disk(), directory.path(), self.incarnation());
+                ? VerifiedDigestIndexStore.NONE
+                : new VerifiedDigestIndexFile(world.disk(), directory.path(), self.incarnation());
     }
 }

@@ -5,15 +5,15 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.identity.StartupRemovalCheck;
 import dev.coracle.internal.membership.JoinTicket;
 import dev.coracle.internal.membership.ReserveIdTask;
-import dev.coracle.internal.raftify.RaftifyTicket;
+import dev.coracle.internal.raftify.RaftifyJoinTicket;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcCalls;
-import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.transport.grpc.CallException;
@@ -94,10 +94,10 @@ final class SeedAddressClient {
             while (world.clock().nanoTime() - deadlineNanos < 0) {
                 AtomicLong untrusted = new AtomicLong();
                 AtomicLong otherKinds = new AtomicLong();
-                CompletableFuture<Dialect> reply = StaggeredCalls.first(
+                CompletableFuture<Dialect> reply = StaggeredFailoverCaller.first(
                         worker,
                         addresses,
-                        StaggeredCalls.STEP_NANOS,
+                        StaggeredFailoverCaller.STEP_NANOS,
                         address -> dialectAt(caller, address).whenComplete((dialect, error) -> {
                             untrusted.addAndGet(error != null && RpcCalls.isUntrusted(error) ? 1 : 0);
                             otherKinds.addAndGet(error != null && RpcCalls.isOtherCluster(error) ? 1 : 0);
@@ -140,7 +140,7 @@ final class SeedAddressClient {
     private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {
         return caller.call(address, CallKind.DIALECT.number(), new byte[0], DIALECT_TIMEOUT)
                 .thenApply(reply ->
-                        new String(reply, StandardCharsets.UTF_8).equals(ClusterFile.dialectText(Dialect.RAFT_RS))
+                        new String(reply, StandardCharsets.UTF_8).equals(ClusterIdentityFile.dialectText(Dialect.RAFT_RS))
                                 ? Dialect.RAFT_RS
                                 : Dialect.NATIVE)
                 .exceptionallyCompose(error -> RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)
@@ -157,15 +157,15 @@ final class SeedAddressClient {
         }
     }
 
-    RaftifyTicket raftifyTicket(List<String> addresses, long deadlineNanos) throws StartException {
+    RaftifyJoinTicket raftifyTicket(List<String> addresses, long deadlineNanos) throws StartException {
         try (Caller caller = newCaller()) {
-            return RaftifyTicket.request(
+            return RaftifyJoinTicket.request(
                     world, worker, stopped, caller, addresses, settings.ownAddress(), deadlineNanos);
         }
     }
 
     /** Asks the other members whether the member described by a cluster file has been removed. */
-    boolean wasRemoved(ClusterFile found) throws StartException {
+    boolean wasRemoved(ClusterIdentityFile found) throws StartException {
         List<String> others = settings.seedAddresses().stream()
                 .filter(address -> !address.equals(settings.ownAddress()))
                 .toList();

@@ -1,6 +1,6 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.internal.request.ForeignLeaderForwarder;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.transport.grpc.CallException;
@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Remembers which members run raftify, and forwards tasks to them when they lead. */
-public final class RaftifyForwarder implements ForeignLeaderForwarder {
+public final class RaftifyForwarder implements ThirdPartyLeaderForwarder {
     /** Creates the proxy for a leader that runs raftify. */
     public interface Leaders {
         RaftifyLeaderProxy at(long id, String address);

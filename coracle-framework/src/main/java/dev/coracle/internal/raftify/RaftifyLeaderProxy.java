@@ -8,7 +8,7 @@ import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.ChangeConfigResultType;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.ResultCode;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
@@ -18,7 +18,7 @@ import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.ChangeMembersTask;
 import dev.coracle.internal.membership.JoinTicket;
-import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
@@ -109,7 +109,7 @@ public final class RaftifyLeaderProxy {
             change(request.addresses(), request.changes(), deadlineNanos, (Reply<List<Long>>) reply);
         } else if (task instanceof RemoveMemberTask request) {
             remove(request.id(), deadlineNanos, (Reply<VoidResult>) reply);
-        } else if (task instanceof LeaveJointTask) {
+        } else if (task instanceof LeaveJointConsensusTask) {
             leaveJoint(deadlineNanos, (Reply<VoidResult>) reply);
         } else if (task instanceof TransferLeadershipTask request) {
             transfer(request.target(), deadlineNanos, (Reply<VoidResult>) reply);
@@ -162,7 +162,7 @@ public final class RaftifyLeaderProxy {
                             response.reservedId(),
                             response.leaderId(),
                             addresses(response.peers()),
-                            ClusterKinds.NONE));
+                            ClusterKindMatcher.NONE));
                 } catch (CodecException e) {
                     reply.failed(ReplyCallbacks.refused("the leader's ticket cannot be read: " + e.getMessage()));
                 }

@@ -7,7 +7,7 @@ import dev.coracle.World;
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.LearnerPromoter;
@@ -39,7 +39,7 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     private final MemberRemovalHandler departure;
     private final MembershipRecorder recorder;
     private final AddressDiscovery discovery;
-    private final RemovalDetector removalDetector;
+    private final MemberRemovalDetector removalDetector;
     private final RaftifyForwarder forwarder;
     private final Caller caller;
     private final World.Worker worker;
@@ -54,7 +54,7 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
             MemberRemovalHandler departure,
             MembershipRecorder recorder,
             AddressDiscovery discovery,
-            RemovalDetector removalDetector,
+            MemberRemovalDetector removalDetector,
             RaftifyForwarder forwarder,
             Caller caller,
             World.Worker worker,
@@ -76,7 +76,7 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     }
 
     @Override
-    public Membership initialMembership(ClusterFile file) throws StartException {
+    public Membership initialMembership(ClusterIdentityFile file) throws StartException {
         try {
             SocketAddresses.parse(file.address());
         } catch (IllegalArgumentException e) {
@@ -100,13 +100,13 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     }
 
     @Override
-    public boolean needsConfirmation(ClusterFile file) {
+    public boolean needsConfirmation(ClusterIdentityFile file) {
         return false;
     }
 
     @Override
     public void configure(NodeConfig.Builder config) {
-        ClusterFile file = directory.member();
+        ClusterIdentityFile file = directory.member();
         // Disable checkQuorum, as raftify does by default. With checkQuorum, members that have a leader ignore vote
         // requests, so a lagging raftify node would campaign in ever higher terms and never rejoin.
         config.initialConfiguration(format.initialConfiguration(file.firstMembers()))
@@ -120,7 +120,7 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     }
 
     @Override
-    public CompletableFuture<VoidResult> join(ClusterFile file, List<String> addresses, long deadlineNanos)
+    public CompletableFuture<VoidResult> join(ClusterIdentityFile file, List<String> addresses, long deadlineNanos)
             throws StorageException {
         directory.setAwaitsVote(true);
         return new RaftifyRequestRetrier(caller, worker, timing.clock())
@@ -178,8 +178,8 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     }
 
     @Override
-    public ClusterFile remember(ClusterFile file, MemberTable table) {
-        return file.withPast(new ClusterFile.Past(table.removed(), table.nextId()));
+    public ClusterIdentityFile remember(ClusterIdentityFile file, MemberTable table) {
+        return file.withPast(new ClusterIdentityFile.Past(table.removed(), table.nextId()));
     }
 
     @Override

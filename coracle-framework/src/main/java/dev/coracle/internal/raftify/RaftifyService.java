@@ -28,17 +28,17 @@ import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.ChangeMembersTask;
 import dev.coracle.internal.membership.JoinTicket;
-import dev.coracle.internal.membership.LeaveJointTask;
+import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.membership.RootMembershipProtocol;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.status.MemberStatusProvider;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Bytes;
@@ -65,8 +65,8 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
     private final RaftNodeHolder node;
     private final ReplicatedState<?, ?> replica;
     private final MembershipView view;
-    private final LeaderRoute route;
-    private final VersionGate gate;
+    private final LeaderRequestRouter route;
+    private final CommandVersionGate gate;
     private final RootMembershipProtocol protocol;
     private final MemberStatusProvider localStatus;
     private final SnapshotTaker snapshots;
@@ -77,8 +77,8 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
             RaftNodeHolder node,
             ReplicatedState<?, ?> replica,
             MembershipView view,
-            LeaderRoute route,
-            VersionGate gate,
+            LeaderRequestRouter route,
+            CommandVersionGate gate,
             RootMembershipProtocol protocol,
             MemberStatusProvider localStatus,
             SnapshotTaker snapshots,
@@ -178,7 +178,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
                     + settings.maxEntryBytes);
             return;
         }
-        CommandRequirements needed;
+        CommandAppendPreconditions needed;
         try {
             // A command that members cannot apply must not enter the log.
             needed = ApplicationCodeGuard.check(command, settings.commands, settings::checkCommand);
@@ -257,7 +257,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
 
     @Override
     public void leaveJoint(Reply<Empty> reply) {
-        sendToLeader(new LeaveJointTask(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
+        sendToLeader(new LeaveJointConsensusTask(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
     }
 
     @Override

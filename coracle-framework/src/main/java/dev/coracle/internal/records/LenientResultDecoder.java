@@ -38,7 +38,7 @@ public final class LenientResultDecoder {
      *     that the reader does not know, or null to decode the bytes as they are
      */
     public static <R extends @Nullable Object> R decode(Codec<R> codec, byte[] bytes, @Nullable CodecSchema written) {
-        return decode(codec, written == null ? bytes : ResultTrimmer.trim(bytes, written, shapeOf(codec)));
+        return decode(codec, written == null ? bytes : UnknownResultFieldStripper.trim(bytes, written, shapeOf(codec)));
     }
 
     public static CodecSchema shapeOf(Codec<?> codec) {

@@ -48,7 +48,7 @@ public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
     @Override
     public @Nullable Object decodeResult(byte[] bytes, byte[] writersShape) {
         return decodeResult(
-                ResultTrimmer.trim(bytes, CodecSchema.decode(writersShape), LenientResultDecoder.shapeOf(this)));
+                UnknownResultFieldStripper.trim(bytes, CodecSchema.decode(writersShape), LenientResultDecoder.shapeOf(this)));
     }
 
     @Override

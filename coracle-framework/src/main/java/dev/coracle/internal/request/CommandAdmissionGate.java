@@ -1,6 +1,6 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ public interface CommandAdmissionGate {
      */
     void pass(
             byte[] data,
-            CommandRequirements needed,
+            CommandAppendPreconditions needed,
             long deadlineNanos,
             Reply<@Nullable Object> reply,
             Proposer propose);

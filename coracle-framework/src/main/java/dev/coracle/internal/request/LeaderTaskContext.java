@@ -1,13 +1,13 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.local.PendingJoiners;
+import dev.coracle.internal.local.PendingLearnerPromotions;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Clock;
@@ -31,17 +31,17 @@ public record LeaderTaskContext(
         NewMemberCompatibilityCheck newcomers,
         CommandAdmissionGate commands,
         @Nullable LeaderBackgroundWork ownWork,
-        GroupIdentity identity,
+        GroupMemberIdentity identity,
         Caller caller,
         GroupAddressBook contacts,
-        PendingJoiners joiners,
+        PendingLearnerPromotions joiners,
         Clock clock,
         RequestTimer timer,
         long electionNanos) {
     private static final String REPLICATING = "StateReplicate";
 
     /** Proposes an encoded command, including its envelope, if the {@link CommandAdmissionGate} admits it. */
-    public void propose(byte[] data, CommandRequirements needed, long deadlineNanos, Reply<@Nullable Object> reply) {
+    public void propose(byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
         commands.pass(
                 data,
                 needed,

@@ -17,17 +17,17 @@ public final class LeaderTaskSender {
      */
     public static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, LeaderTask<?> task, boolean relayed, long leftNanos) {
-        byte[] request = TaskCodec.request(task, relayed, RetryingRequest.forwardedTimeout(leftNanos));
+        byte[] request = LeaderTaskCodec.request(task, relayed, RetryingRequest.forwardedTimeout(leftNanos));
         return send(caller, clusterId, address, task, request, leftNanos);
     }
 
     /**
      * Sends a task once to a replica on a host. If the replica forwards the task to the leader, the response is a
-     * {@link TaskCodec.Relayed}.
+     * {@link LeaderTaskCodec.Relayed}.
      */
     public static CompletableFuture<byte[]> sendToHost(
             Caller caller, long clusterId, String address, LeaderTask<?> task, boolean relayed, long leftNanos) {
-        byte[] request = TaskCodec.request(task, relayed, true, RetryingRequest.forwardedTimeout(leftNanos));
+        byte[] request = LeaderTaskCodec.request(task, relayed, true, RetryingRequest.forwardedTimeout(leftNanos));
         return send(caller, clusterId, address, task, request, leftNanos);
     }
 

@@ -6,7 +6,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -32,19 +32,19 @@ public final class PendingRequestTracker {
     /** Timeouts are capped at this value, so that deadline arithmetic cannot overflow. */
     public static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
-    private final RequestOrigin origin;
+    private final RequestSubmitterContext origin;
     private final long maxPendingBytes;
     private final ByteBudget.Share share;
     private final Duration timeout;
-    private final RequestTraces traces;
+    private final RequestTraceFactory traces;
 
     private final Consumer<RaftException.Kind> countFailedCommand;
     private final Consumer<RaftException.Kind> countFailedRead;
 
     private final AtomicLong pendingBytes = new AtomicLong();
 
-    public PendingRequestTracker(RequestOrigin origin, long maxPendingBytes, Duration timeout) {
-        this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout, RequestTraces.NONE);
+    public PendingRequestTracker(RequestSubmitterContext origin, long maxPendingBytes, Duration timeout) {
+        this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout, RequestTraceFactory.NONE);
     }
 
     /**
@@ -52,11 +52,11 @@ public final class PendingRequestTracker {
      * a shared memory budget.
      */
     public PendingRequestTracker(
-            RequestOrigin origin,
+            RequestSubmitterContext origin,
             long maxPendingBytes,
             ByteBudget.Share share,
             Duration timeout,
-            RequestTraces traces) {
+            RequestTraceFactory traces) {
         this.traces = traces;
         this.origin = origin;
         this.share = share;
@@ -74,7 +74,7 @@ public final class PendingRequestTracker {
         return origin.newPromise();
     }
 
-    public LeaderRoute route() {
+    public LeaderRequestRouter route() {
         return origin.route();
     }
 
@@ -84,7 +84,7 @@ public final class PendingRequestTracker {
      */
     public <T extends @Nullable Object> CompletableFuture<T> failed(
             RequestObserver.Kind kind, RaftException exception) {
-        RequestTraces.Started trace = traces.start(kind);
+        RequestTraceFactory.Started trace = traces.start(kind);
         if (trace != null) {
             trace.end(exception.kind().name(), origin);
         }
@@ -99,7 +99,7 @@ public final class PendingRequestTracker {
      * fails if too many bytes are already pending.
      */
     public <T extends @Nullable Object> CompletableFuture<T> send(
-            LeaderRoute route, LeaderTask<T> task, int bytes, Duration timeout) {
+            LeaderRequestRouter route, LeaderTask<T> task, int bytes, Duration timeout) {
         long timeoutNanos = nanosOf(timeout);
         RequestPromise<T> promise = origin.newPromise();
         Request<T> pending = new Request<>(
@@ -214,13 +214,13 @@ public final class PendingRequestTracker {
      */
     private String textOf(Failure failure) {
         return origin.isHosted() && failure.kind() != Failure.Kind.COMMAND_REFUSED
-                ? ReplicaRow.namingHosts(failure.text())
+                ? CatalogueReplicaRecord.namingHosts(failure.text())
                 : failure.text();
     }
 
     /** A pending request. Its bytes count toward the limit from admission until its promise is completed. */
     public final class Request<T extends @Nullable Object> implements Reply<T> {
-        final RequestTraces.@Nullable Started trace;
+        final RequestTraceFactory.@Nullable Started trace;
         private final RequestPromise<T> promise;
         private final int bytes;
         private final Consumer<RaftException.Kind> onFailure;
@@ -232,7 +232,7 @@ public final class PendingRequestTracker {
                 RequestPromise<T> promise,
                 int bytes,
                 Consumer<RaftException.Kind> onFailure,
-                RequestTraces.@Nullable Started trace) {
+                RequestTraceFactory.@Nullable Started trace) {
             this.trace = trace;
             this.promise = promise;
             this.bytes = bytes;

@@ -7,7 +7,7 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcCalls;
-import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -95,10 +95,10 @@ public final class RelayedRequest<T extends @Nullable Object> {
         } else {
             // Pick the first address whose probe completes. A failed probe is acceptable too, because the request will
             // then also fail quickly at that address, and move on to the next.
-            var unused = StaggeredCalls.first(
+            var unused = StaggeredFailoverCaller.first(
                             worker,
                             order,
-                            StaggeredCalls.STEP_NANOS,
+                            StaggeredFailoverCaller.STEP_NANOS,
                             address -> RpcCalls.send(
                                             caller,
                                             0,
@@ -117,7 +117,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
 
     private void send(String address) {
         long timeoutNanos = Math.max(1, timeoutNanos());
-        byte[] request = TaskCodec.request(task, true, RetryingRequest.forwardedTimeout(timeoutNanos));
+        byte[] request = LeaderTaskCodec.request(task, true, RetryingRequest.forwardedTimeout(timeoutNanos));
         try {
             var unused = caller.call(address, task.kind().number(), request, Duration.ofNanos(timeoutNanos))
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(reply, error, address)));
@@ -135,7 +135,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
         }
         Failure failure;
         try {
-            TaskCodec.Response<T> response = TaskCodec.read(reply, task, null);
+            LeaderTaskCodec.Response<T> response = LeaderTaskCodec.read(reply, task, null);
             failure = response.failure();
             if (failure == null) {
                 future.complete(response.result());

@@ -27,7 +27,7 @@ public final class RequestDeadlineWatchdog {
         void overran();
     }
 
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
 
     /**
      * The requests that are running application code. The thread that removes a request must complete it. Guarded by
@@ -43,7 +43,7 @@ public final class RequestDeadlineWatchdog {
      */
     private volatile long dueNanos;
 
-    RequestDeadlineWatchdog(LeaderRoute route) {
+    RequestDeadlineWatchdog(LeaderRequestRouter route) {
         this.route = route;
     }
 

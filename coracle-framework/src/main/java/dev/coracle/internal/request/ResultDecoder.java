@@ -19,7 +19,7 @@ public interface ResultDecoder {
      */
     static ResultDecoder in(CodecTaskQueue queue, Clock clock) {
         return (attempt, reply, leader) -> {
-            if (!TaskCodec.isSuccess(reply)) {
+            if (!LeaderTaskCodec.isSuccess(reply)) {
                 attempt.onReply(reply, leader);
                 return;
             }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #wake} move it to the next state. Every failure reaches the caller through {@link #end}.
  */
 public final class RetryingRequest<T extends @Nullable Object>
-        implements SessionReply<T>, RequestDeadlineWatchdog.Request {
+        implements SessionCommandCallback<T>, RequestDeadlineWatchdog.Request {
     private static final long INITIAL_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -42,7 +42,7 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final Failure SEND_FAILED = ReplyCallbacks.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
 
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final long number;
     private final LeaderTask<T> task;
     private final long deadlineNanos;
@@ -64,7 +64,7 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     private long tryDeadlineNanos;
     private int refusals;
-    private RequestTraces.@Nullable Started trace;
+    private RequestTraceFactory.@Nullable Started trace;
     private @Nullable Failure lastFailure;
 
     /**
@@ -73,7 +73,7 @@ public final class RetryingRequest<T extends @Nullable Object>
      */
     private @Nullable Failure lastUnknown;
 
-    public RetryingRequest(LeaderRoute route, LeaderTask<T> task, long deadlineNanos, Reply<? super T> reply) {
+    public RetryingRequest(LeaderRequestRouter route, LeaderTask<T> task, long deadlineNanos, Reply<? super T> reply) {
         this.route = route;
         this.number = route.nextAttempt();
         this.task = task;
@@ -171,10 +171,10 @@ public final class RetryingRequest<T extends @Nullable Object>
     }
 
     private void decode(byte[] bytes, long leader, @Nullable CodecSchema written) {
-        TaskCodec.Response<T> response;
+        LeaderTaskCodec.Response<T> response;
         route.overruns().enter(this);
         try {
-            response = TaskCodec.read(bytes, task, written);
+            response = LeaderTaskCodec.read(bytes, task, written);
         } catch (Throwable e) {
             // Handle even an Error from the codec here, because nothing else would complete the request.
             if (route.overruns().exit(this)) {
@@ -369,7 +369,7 @@ public final class RetryingRequest<T extends @Nullable Object>
         Failure earlier = lastUnknown;
         boolean refusedQuery = task.isReadOnly() && failure.certainty() == Failure.Certainty.NOT_DONE;
         if (refusedByLog) {
-            SessionReply.refuse(reply, failure);
+            SessionCommandCallback.refuse(reply, failure);
         } else if (earlier == null || refusedQuery || failure.certainty() == Failure.Certainty.UNKNOWN) {
             reply.failed(failure);
         } else if (failure.kind() == Failure.Kind.SESSION_EXPIRED) {

@@ -2,9 +2,9 @@ package dev.coracle.internal.route;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcCalls;
@@ -39,13 +39,13 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
     private record Vouched(long host, long sinceNanos) {}
 
-    protected final ParkedRequests parked;
+    protected final RequestRetryQueue parked;
 
     /** The reason why the last attempt or lookup found no leader. */
     protected volatile String noLeaderReason = "none answers";
 
     private final String group;
-    private final SenderContext sender;
+    private final RequestSenderContext sender;
     private final Map<Long, TargetMember> targets = new ConcurrentHashMap<>();
 
     /**
@@ -69,7 +69,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
      */
     private volatile @Nullable Object awaited;
 
-    protected HostedLeaderLocator(String group, SenderContext sender, ParkedRequests parked) {
+    protected HostedLeaderLocator(String group, RequestSenderContext sender, RequestRetryQueue parked) {
         this.group = group;
         this.sender = sender;
         this.parked = parked;
@@ -102,7 +102,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
     @Override
     public final boolean knowsLeader(long memberId) {
-        long host = ReplicaRow.hostOf(memberId);
+        long host = CatalogueReplicaRecord.hostOf(memberId);
         MonitoredPeer peer = host == leader() ? peer(host) : null;
         return peer != null && !peer.isDown();
     }
@@ -121,7 +121,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
     }
 
     /** Implements {@link #locate} for a group whose replicas are known. */
-    protected final @Nullable RequestDestination choose(RetryingRequest<?> attempt, long nowNanos, GroupRow row) {
+    protected final @Nullable RequestDestination choose(RetryingRequest<?> attempt, long nowNanos, CatalogueGroupRecord row) {
         long leader = leader();
         long host = isUp(leader, nowNanos) ? leader : otherHost(row.replicas(), nowNanos);
         MonitoredPeer peer = peer(host);
@@ -148,7 +148,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }
 
-    protected final RequestDestination toHost(long host, MonitoredPeer peer, GroupRow row, boolean relays) {
+    protected final RequestDestination toHost(long host, MonitoredPeer peer, CatalogueGroupRecord row, boolean relays) {
         TargetMember target = targets.get(host);
         if (target == null || !target.peer.equals(peer) || target.clusterId != row.clusterId()) {
             target = new TargetMember(sender, peer, caller(peer), row.clusterId());
@@ -169,10 +169,10 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
     }
 
     /** Returns the next reachable host that has a replica, or 0 if all such hosts are down. */
-    private long otherHost(List<ReplicaRow> replicas, long nowNanos) {
+    private long otherHost(List<CatalogueReplicaRecord> replicas, long nowNanos) {
         long avoided = avoidedHost;
         long first = 0;
-        for (ReplicaRow replica : replicas) {
+        for (CatalogueReplicaRecord replica : replicas) {
             if (isUp(replica.host(), nowNanos)) {
                 if (replica.host() > avoided) {
                     return replica.host();
@@ -183,8 +183,8 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
         return first;
     }
 
-    private boolean mayRelay(List<ReplicaRow> replicas, long nowNanos) {
-        for (ReplicaRow replica : replicas) {
+    private boolean mayRelay(List<CatalogueReplicaRecord> replicas, long nowNanos) {
+        for (CatalogueReplicaRecord replica : replicas) {
             MonitoredPeer peer = peer(replica.host());
             if (peer != null && peer.wentDownWithin(RELAY_DELAY_NANOS, nowNanos)) {
                 return false;
@@ -197,7 +197,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
             implements RequestDestination {
         @Override
         public long leaderOf(long memberId) {
-            return ReplicaRow.hostOf(memberId);
+            return CatalogueReplicaRecord.hostOf(memberId);
         }
 
         @Override
@@ -213,7 +213,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
         @Override
         public boolean leads(MemberList reply) {
-            return ReplicaRow.hostOf(reply.leader()) == host;
+            return CatalogueReplicaRecord.hostOf(reply.leader()) == host;
         }
 
         @Override
@@ -223,7 +223,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
         @Override
         public void onSuccess(long relayedTo) {
-            group.onLeader(relayedTo == RawNode.NONE ? host : ReplicaRow.hostOf(relayedTo));
+            group.onLeader(relayedTo == RawNode.NONE ? host : CatalogueReplicaRecord.hostOf(relayedTo));
         }
 
         @Override
@@ -231,7 +231,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
             group.noLeaderReason = failure.text();
             group.avoidedHost = host;
             if (failure.kind() == Failure.Kind.NOT_LEADER) {
-                long named = ReplicaRow.hostOf(failure.leader());
+                long named = CatalogueReplicaRecord.hostOf(failure.leader());
                 group.vouched = new Vouched(named, group.sender.clock().nanoTime());
                 group.onLeader(named);
             } else if (group.leaderHost == host) {

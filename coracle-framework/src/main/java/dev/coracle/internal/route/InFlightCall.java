@@ -4,7 +4,7 @@ import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskSender;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.route.UnansweredCallPolicy.Contact;
 import dev.coracle.internal.route.UnansweredCallPolicy.Request;
 import dev.coracle.internal.route.UnansweredCallPolicy.Verdict;
@@ -37,7 +37,7 @@ final class InFlightCall extends PendingCalls.Call {
         }
     }
 
-    private final RemoteRoute route;
+    private final RemoteRequestRouter route;
     private final RetryingRequest<?> attempt;
     private final RequestDestination destination;
     private final TargetMember target;
@@ -56,7 +56,7 @@ final class InFlightCall extends PendingCalls.Call {
     private volatile boolean abandoned;
 
     InFlightCall(
-            RemoteRoute route,
+            RemoteRequestRouter route,
             RetryingRequest<?> attempt,
             RequestDestination destination,
             long sentNanos,
@@ -103,7 +103,7 @@ final class InFlightCall extends PendingCalls.Call {
     private boolean maybeEnd() {
         boolean first = target.peer.pending.remove(this);
         if (first) {
-            route.limit.calls().release(RemoteRoute.Limit.CALL_UNITS);
+            route.limit.calls().release(RemoteRequestRouter.Limit.CALL_UNITS);
         }
         return first;
     }
@@ -117,9 +117,9 @@ final class InFlightCall extends PendingCalls.Call {
             return;
         }
         boolean slow = isSlow();
-        TaskCodec.Relayed wrapper = TaskCodec.Relayed.decode(bytes);
+        LeaderTaskCodec.Relayed wrapper = LeaderTaskCodec.Relayed.decode(bytes);
         byte[] reply = wrapper == null ? bytes : wrapper.reply();
-        Failure failure = TaskCodec.failureIn(reply);
+        Failure failure = LeaderTaskCodec.failureIn(reply);
         if (slow
                 && failure != null
                 && (failure.kind() == Failure.Kind.TIMED_OUT || failure.kind() == Failure.Kind.OVERLOADED)) {

@@ -3,7 +3,7 @@ package dev.coracle.internal.route;
 import dev.coracle.Caller;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcCalls;
-import dev.coracle.internal.rpc.StaggeredCalls;
+import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.transport.grpc.CallException;
 import java.util.Comparator;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * no call gets a response. No requests are sent to a peer that is marked as down.
  */
 public final class MonitoredPeer {
-    public static final long TICK_NANOS = StaggeredCalls.STEP_NANOS;
+    public static final long TICK_NANOS = StaggeredFailoverCaller.STEP_NANOS;
 
     /**
      * The number of ticks without a response after which the peer is pinged. After twice as many ticks it is marked as
@@ -54,7 +54,7 @@ public final class MonitoredPeer {
     final PendingCalls<InFlightCall> pending = new PendingCalls<>();
 
     private final MonitoredPeerRegistry peers;
-    private final SenderContext sender;
+    private final RequestSenderContext sender;
     private final Consumer<MemberList> onPing;
 
     /**

@@ -16,7 +16,7 @@ public final class TargetMember {
     final Caller caller;
     final long clusterId;
 
-    private final SenderContext sender;
+    private final RequestSenderContext sender;
 
     /**
      * The latest status that the member has reported, or null if there is none. The status is discarded when the query
@@ -30,7 +30,7 @@ public final class TargetMember {
      */
     private long nextAskNanos;
 
-    TargetMember(SenderContext sender, MonitoredPeer peer, Caller caller, long clusterId) {
+    TargetMember(RequestSenderContext sender, MonitoredPeer peer, Caller caller, long clusterId) {
         this.sender = sender;
         this.peer = peer;
         this.caller = caller;

@@ -162,11 +162,11 @@ public enum CallKind {
 
     /**
      * Waits until the receiver has applied a given log index. The response is the index since which the receiver's
-     * effects (events, messages and timers) have matched the digests in the log. See {@code EffectMismatchPoller}.
+     * effects (events, messages and timers) have matched the digests in the log. See {@code DigestMismatchPoller}.
      */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 
-    /** Returns a host's {@code HostProfile}. */
+    /** Returns a host's {@code HostPlacementInfo}. */
     HOST_PROFILE(90, Role.MEMBER, Purpose.OPERATION),
 
     /** Returns a {@code PlacementStatus}. */
@@ -217,7 +217,7 @@ public enum CallKind {
      */
     KNOWN_CATALOGUE(120, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Records or returns the completion time of the last backup. See {@code BackupRecorder}. */
+    /** Records or returns the completion time of the last backup. See {@code LastBackupTimeRecorder}. */
     LAST_BACKUP(127, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Calls the leader's {@code DecidingStateMachine}, which decodes the request on the applier thread. */

@@ -5,7 +5,7 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.LastEventReader;
+import dev.coracle.internal.effects.state.LastEventIdFinder;
 import dev.coracle.raft.EntryId;
 import java.util.Optional;
 
@@ -20,7 +20,7 @@ public record RecoverGroupResponse(GroupRecovery plan, long lastTerm, long sourc
     public Optional<LastEvent> lastEvent() {
         return source == 0
                 ? Optional.empty()
-                : Optional.of(LastEventReader.lastEvent(
+                : Optional.of(LastEventIdFinder.lastEvent(
                         source, plan.group(), new EntryId(lastTerm, plan.lastIndex()), commit));
     }
 

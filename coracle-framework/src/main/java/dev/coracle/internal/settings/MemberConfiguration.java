@@ -12,7 +12,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.transport.grpc.GrpcTransportConfig;
 import io.grpc.ChannelCredentials;
@@ -126,10 +126,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public String clusterName = "default";
 
     /**
-     * The kind of application that the member runs; see {@link ClusterKinds}. If the data directory records a more
+     * The kind of application that the member runs; see {@link ClusterKindMatcher}. If the data directory records a more
      * specific kind that includes the application's name, that kind replaces this value at startup.
      */
-    public String kind = ClusterKinds.APPLICATION;
+    public String kind = ClusterKindMatcher.APPLICATION;
 
     /** The name of a hosted replica's group. Empty for a standalone member and for a host's root group. */
     public String group = "";
@@ -176,7 +176,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     /**
      * The budgets that the member shares with other groups in its process. They apply in addition to its own limits.
      */
-    public GroupBudgets budgets = GroupBudgets.UNSHARED;
+    public GroupResourceBudgets budgets = GroupResourceBudgets.UNSHARED;
 
     public boolean requireData;
 
@@ -186,7 +186,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
      */
     public long ignoreCluster;
 
-    public List<ClusterEntryId> skippedEntries = List.of();
+    public List<ClusterLogEntryId> skippedEntries = List.of();
 
     public StorageObserver storageObserver = StorageObserver.NONE;
     public @Nullable RequestObserver requestObserver;
@@ -235,7 +235,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public @Nullable ChannelCredentials channelCredentials;
 
     public boolean certificateRoles;
-    public StoreOverrides storeOverrides = StoreOverrides.NONE;
+    public StoreReservedSettingsTracker storeOverrides = StoreReservedSettingsTracker.NONE;
 
     public MemberConfiguration(S machine, Codec<C> commands, Codec<R> results) {
         this(commands, results);
@@ -304,7 +304,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     /** Returns whether these are the settings of a host's root group. */
     public boolean isHost() {
-        return kind.equals(ClusterKinds.HOST);
+        return kind.equals(ClusterKindMatcher.HOST);
     }
 
     /** Returns whether the state machine keeps its state on disk. */
@@ -359,18 +359,18 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     }
 
     /** Runs the application's check on a command, and returns the command's requirements. */
-    public CommandRequirements checkCommand(C command) {
+    public CommandAppendPreconditions checkCommand(C command) {
         commandCheck.accept(command);
         return neededBy(command);
     }
 
-    public CommandRequirements neededBy(C command) {
+    public CommandAppendPreconditions neededBy(C command) {
         CompatibilityVersion version = CompatibilityVersion.needed(
                 command,
                 commands,
                 commandLevel == null ? 0 : commandLevel.applyAsInt(command),
                 commandVersion.applyAsInt(command));
-        return CommandRequirements.of(version, !addsNoEffects.test(command));
+        return CommandAppendPreconditions.of(version, !addsNoEffects.test(command));
     }
 
     /** Returns a shallow copy of these settings. */

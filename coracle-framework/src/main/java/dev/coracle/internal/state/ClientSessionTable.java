@@ -392,7 +392,7 @@ public final class ClientSessionTable {
     }
 
     /** Decodes the sessions that {@link Pinned#write} has written. */
-    static Pinned decode(SectionReader section) throws IOException, MalformedException {
+    static Pinned decode(SnapshotSectionReader section) throws IOException, MalformedException {
         int version = section.fields(1).int8("version");
         ByteReader.require(version == VERSION, "version", version + " is not known here, update this node");
         Map<Long, Session> read = new LinkedHashMap<>();

@@ -1,6 +1,6 @@
 package dev.coracle.internal.state;
 
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PushbackInputStream;
@@ -52,6 +52,6 @@ public final class ClusterKindDetector {
 
     private void conclude(long index, byte[] data, byte[] ofStore) {
         boolean store = Arrays.equals(Arrays.copyOf(data, ofStore.length), ofStore);
-        found.complete(new Evidence(index, store ? ClusterKinds.STORE : ClusterKinds.APPLICATION));
+        found.complete(new Evidence(index, store ? ClusterKindMatcher.STORE : ClusterKindMatcher.APPLICATION));
     }
 }

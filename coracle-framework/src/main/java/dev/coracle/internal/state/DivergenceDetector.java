@@ -234,7 +234,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
         }
         boolean outvoted = confirmed >= found.leaderPoint.index();
         if (outvoted || found.heartbeats > MAX_MISMATCH_HEARTBEATS) {
-            throw new DivergedException(name() + " has applied different entries than " + MemberIds.nameOf(found.leader)
+            throw new StateDivergedException(name() + " has applied different entries than " + MemberIds.nameOf(found.leader)
                     + (outvoted
                             ? ", with which a majority agrees"
                             : ", its leader, and no majority says which of the two is right")
@@ -278,7 +278,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
         }
         if (isMajorityDiffering(members.configuration().voters())
                 || isMajorityDiffering(members.configuration().votersOutgoing())) {
-            throw new DivergedException(
+            throw new StateDivergedException(
                     name() + " leads and has applied different entries than a majority of its cluster: "
                             + "up to index " + own.index() + " the hash of all entries is " + hex(own) + " here and "
                             + hex(reported) + " on " + MemberIds.nameOf(from) + ". " + advice());

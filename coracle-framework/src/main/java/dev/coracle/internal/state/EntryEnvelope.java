@@ -135,7 +135,7 @@ public sealed interface EntryEnvelope {
         }
     }
 
-    /** An entry of kind {@link #EFFECTS}, whose contents the {@link EffectHandler} decodes. */
+    /** An entry of kind {@link #EFFECTS}, whose contents the {@link EffectStateHandler} decodes. */
     record OfEffects(CompatibilityVersion needed) implements EntryEnvelope {
         /** The first entry type that requires {@link CompatibilityVersion#RECORDED_EFFECTS}. */
         private static final int FIRST_RECORDED_TYPE = 11;

@@ -103,22 +103,22 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     private final Function<R, byte[]> encodeResult;
     private final ClientSessionTable sessions = new ClientSessionTable();
     private final AppliedEntryHashChain hash = new AppliedEntryHashChain();
-    private final SkippedEntries skips;
+    private final SkippedLogEntryTracker skips;
     private final SnapshotRestoreProgress restoreProgress = new SnapshotRestoreProgress();
-    private final CommandTracker tracker = new CommandTracker();
+    private final RunningCommandTracker tracker = new RunningCommandTracker();
     private final ClusterKindDetector replayedKind = new ClusterKindDetector();
     private final @Nullable EntryFormatter<C> formatter;
     private final @Nullable Supplier<String> stateText;
     private final LogFormat format;
     private final ReplicaSizeTracker footprint;
     private final boolean olderMembers;
-    private final EffectHandler<C, R> effects;
-    private final EffectHandler.Commands<R> forEffects = new GuardedCommands();
+    private final EffectStateHandler<C, R> effects;
+    private final EffectStateHandler.Commands<R> forEffects = new GuardedCommands();
     private final LogRetentionHolds logHolds = new LogRetentionHolds();
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
-    private final StatePinPermit pinPermit = new StatePinPermit();
-    private final SnapshotGuard guard = new SnapshotGuard();
+    private final SnapshotCapturePermit pinPermit = new SnapshotCapturePermit();
+    private final SnapshotExceptionGuard guard = new SnapshotExceptionGuard();
     private MarkListener marks = (index, nonce) -> {};
     private Consumer<ClientSessionTable> onSessions = changed -> {};
     private long lastSkippedIndex;
@@ -139,9 +139,9 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             @Nullable Supplier<String> stateText,
             LogFormat format,
             boolean olderMembers,
-            EffectHandler<C, R> effects) {
+            EffectStateHandler<C, R> effects) {
         this.effects = effects;
-        skips = new SkippedEntries(effects.log());
+        skips = new SkippedLogEntryTracker(effects.log());
         this.machine = machine;
         this.snapshots = snapshots;
         this.footprint = new ReplicaSizeTracker(snapshots::fileBytes);
@@ -170,11 +170,11 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return footprint;
     }
 
-    public SkippedEntries skips() {
+    public SkippedLogEntryTracker skips() {
         return skips;
     }
 
-    public CommandTracker tracker() {
+    public RunningCommandTracker tracker() {
         return tracker;
     }
 
@@ -203,7 +203,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         onSessions = listener;
     }
 
-    public SnapshotGuard snapshotGuard() {
+    public SnapshotExceptionGuard snapshotGuard() {
         return guard;
     }
 
@@ -211,7 +211,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return logHolds;
     }
 
-    public StatePinPermit pinPermit() {
+    public SnapshotCapturePermit pinPermit() {
         return pinPermit;
     }
 
@@ -408,7 +408,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         }
     }
 
-    private final class GuardedCommands implements EffectHandler.Commands<R> {
+    private final class GuardedCommands implements EffectStateHandler.Commands<R> {
         @Override
         public R apply(EntryInfo entry, byte[] command) {
             return ReplicatedState.this.apply(entry, command);

@@ -1,6 +1,6 @@
 package dev.coracle.internal.state;
 
-import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.settings.ClusterLogEntryId;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -19,7 +19,7 @@ public record SkippedEntryFiles(Disk disk, Path directory) {
 
     /** Returns the indexes of all recorded entries, regardless of their cluster ID. */
     public List<Long> indexes() throws StorageException {
-        return read().stream().map(ClusterEntryId::index).toList();
+        return read().stream().map(ClusterLogEntryId::index).toList();
     }
 
     /**
@@ -28,15 +28,15 @@ public record SkippedEntryFiles(Disk disk, Path directory) {
      *
      * @param commit the log's commit index
      */
-    public void update(List<ClusterEntryId> configured, long clusterId, long commit) throws StorageException {
-        List<ClusterEntryId> recorded = read();
+    public void update(List<ClusterLogEntryId> configured, long clusterId, long commit) throws StorageException {
+        List<ClusterLogEntryId> recorded = read();
         try {
-            for (ClusterEntryId entry : recorded) {
+            for (ClusterLogEntryId entry : recorded) {
                 if (entry.clusterId() == clusterId ? !configured.contains(entry) : entry.index() > commit) {
                     disk.delete(pathOf(entry));
                 }
             }
-            for (ClusterEntryId entry : configured) {
+            for (ClusterLogEntryId entry : configured) {
                 if (!recorded.contains(entry)) {
                     if (!disk.exists(directory)) {
                         disk.createDurably(directory);
@@ -57,13 +57,13 @@ public record SkippedEntryFiles(Disk disk, Path directory) {
         update(List.of(), 0, 0);
     }
 
-    private List<ClusterEntryId> read() throws StorageException {
+    private List<ClusterLogEntryId> read() throws StorageException {
         try {
             return (disk.exists(directory) ? disk.list(directory) : List.<String>of())
                     .stream()
                             .map(NAME::matcher)
                             .filter(Matcher::matches)
-                            .map(name -> new ClusterEntryId(
+                            .map(name -> new ClusterLogEntryId(
                                     Long.parseUnsignedLong(name.group(1), 16), Long.parseLong(name.group(2))))
                             .toList();
         } catch (IOException e) {
@@ -71,7 +71,7 @@ public record SkippedEntryFiles(Disk disk, Path directory) {
         }
     }
 
-    private Path pathOf(ClusterEntryId entry) {
+    private Path pathOf(ClusterLogEntryId entry) {
         return directory.resolve("skip." + entry.toString().replace(':', '-'));
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 1 has only the member table. It is written whenever there is nothing else to store, so that releases
  * without client sessions can read it. Version 2 adds the sessions and the hash of the applied entries. Version 3 has
  * the same sections, and marks the snapshot as a checkpoint of a disk-based state machine. Versions 4 and 5 are like 2
- * and 3, except that the group's pending effects follow the header as a {@link ChunkedSection}.
+ * and 3, except that the group's pending effects follow the header as a {@link ChunkedSnapshotSection}.
  *
  * @param table the member table
  * @param sessions the client sessions
@@ -156,7 +156,7 @@ public record SnapshotHeader(
             section = "sessions";
             ClientSessionTable.Pinned sessions = version == 1
                     ? ClientSessionTable.none()
-                    : ClientSessionTable.decode(new SectionReader(section, data));
+                    : ClientSessionTable.decode(new SnapshotSectionReader(section, data));
             section = "hash";
             byte[] hash = version == 1 ? new byte[0] : readSection(section, data);
             return new SnapshotHeader(
@@ -185,6 +185,6 @@ public record SnapshotHeader(
     }
 
     public static byte[] readSection(String section, InputStream data) throws IOException {
-        return new SectionReader(section, data).next(MAX_BYTES);
+        return new SnapshotSectionReader(section, data).next(MAX_BYTES);
     }
 }

@@ -8,9 +8,9 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
@@ -49,13 +49,13 @@ public final class HostStatusCall {
     public record Content(long id, List<Member> hosts, List<ReplicaReport> replicas, List<Assigned> assigned) {
         public static Content of(long id, List<Member> hosts, List<ReplicaReport> replicas, CatalogueState catalogue) {
             List<Assigned> assigned = new ArrayList<>();
-            for (GroupRow row : catalogue.groups().values()) {
+            for (CatalogueGroupRecord row : catalogue.groups().values()) {
                 ReplicaAssignment assignment = row.assignment();
                 if (assignment != null) {
                     assigned.add(new Assigned(
                             row.name(),
                             assignment.replicas(),
-                            row.replicas().stream().map(ReplicaRow::host).toList()));
+                            row.replicas().stream().map(CatalogueReplicaRecord::host).toList()));
                 }
             }
             return new Content(id, hosts, replicas, assigned);

@@ -49,7 +49,7 @@ public record CertificateRoles(List<String> names, String objection) {
 
     /** Returns a function that reads a caller's roles from its connection, for a port with the given credentials. */
     public static Function<Connection, CertificateRoles> reader(@Nullable ServerCredentials credentials) {
-        CredentialsView view = CredentialsView.of(credentials);
+        GrpcCredentialsInspector view = GrpcCredentialsInspector.of(credentials);
         return connection -> {
             SSLSession session = connection.session();
             try {
@@ -72,7 +72,7 @@ public record CertificateRoles(List<String> names, String objection) {
      * client. Credentials that the application has built itself are returned unchanged.
      */
     public static ChannelCredentials checkingSigners(ChannelCredentials credentials) {
-        ReloadableCredentials source = CredentialsView.of(credentials).reloadable();
+        ReloadableCredentials source = GrpcCredentialsInspector.of(credentials).reloadable();
         return source == null ? credentials : source.channel(true);
     }
 

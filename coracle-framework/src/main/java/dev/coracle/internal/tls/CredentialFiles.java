@@ -140,12 +140,12 @@ public final class CredentialFiles {
         if (certificate == null) {
             return KeyManagerBuilder.none();
         }
-        KeyFile file = parse(certificate, secret, reloading);
+        KeyAndCertificateFile file = parse(certificate, secret, reloading);
         return KeyManagerBuilder.manager(key == null ? file : parse(key, secret, reloading), file.certificates());
     }
 
     private X509ExtendedTrustManager trust(String secret, boolean reloading) throws IOException {
-        KeyFile file = parse(authorities, secret, reloading);
+        KeyAndCertificateFile file = parse(authorities, secret, reloading);
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
@@ -165,8 +165,8 @@ public final class CredentialFiles {
      * stay in use. At startup there are no previous credentials, so the complete PEM blocks of a truncated file are
      * used.
      */
-    private static KeyFile parse(Path path, String secret, boolean reloading) throws IOException {
-        KeyFile file = new KeyFile(path, read(path), secret);
+    private static KeyAndCertificateFile parse(Path path, String secret, boolean reloading) throws IOException {
+        KeyAndCertificateFile file = new KeyAndCertificateFile(path, read(path), secret);
         if (reloading && file.isTruncated()) {
             throw file.invalid("is truncated: its last BEGIN line has no END line");
         }

@@ -43,7 +43,7 @@ final class KeyManagerBuilder {
      * Creates a key manager for the private key in {@code keyFile}. The manager presents the certificate that matches
      * the key, followed by the other given certificates.
      */
-    static X509ExtendedKeyManager manager(KeyFile keyFile, List<X509Certificate> certificates) {
+    static X509ExtendedKeyManager manager(KeyAndCertificateFile keyFile, List<X509Certificate> certificates) {
         byte[] encoded = keyFile.key();
         String problem =
                 "holds no " + certificates.get(0).getPublicKey().getAlgorithm() + " key, as the certificate needs";

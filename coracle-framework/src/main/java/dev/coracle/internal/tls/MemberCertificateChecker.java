@@ -36,8 +36,8 @@ public final class MemberCertificateChecker {
     private static final String CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
     private static final String ANY_USAGE = "2.5.29.37.0";
 
-    private final CredentialsView server;
-    private final CredentialsView client;
+    private final GrpcCredentialsInspector server;
+    private final GrpcCredentialsInspector client;
     private final boolean encrypted;
     private final boolean roles;
     private final Clock clock;
@@ -52,10 +52,10 @@ public final class MemberCertificateChecker {
      */
     public MemberCertificateChecker(
             @Nullable ServerCredentials server, @Nullable ChannelCredentials channel, boolean roles, Clock clock) {
-        this.server = CredentialsView.of(server);
+        this.server = GrpcCredentialsInspector.of(server);
         this.roles = roles;
         this.clock = clock;
-        client = CredentialsView.of(channel);
+        client = GrpcCredentialsInspector.of(channel);
         encrypted = server != null;
         if (encrypted) {
             check(0, "");

@@ -10,11 +10,11 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.command.CloseSessionTask;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.HangingPinDetector;
+import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.state.ReplicatedState;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterStateVerifier {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final Caller caller;
     private final @Nullable LocalStateDigester local;
     private final long clusterId;
@@ -84,11 +84,11 @@ public final class ClusterStateVerifier {
      * or client stops. Other problems are reported in the result.
      */
     public void run(List<Member> members, Reply<Verification> reply) {
-        Consumer<Map<Long, DigestReply>> report = replies -> {
+        Consumer<Map<Long, StateDigestResponse>> report = replies -> {
             if (route.hasStopped()) {
                 reply.failed(route.notRunning());
             } else {
-                reply.done(DigestComparison.of(replies));
+                reply.done(StateDigestComparison.of(replies));
             }
         };
         List<Member> candidates = members.stream()
@@ -96,13 +96,13 @@ public final class ClusterStateVerifier {
                 .sorted(Comparator.comparing(member -> member.role() == Member.Role.LEADER))
                 .toList();
         Consumer<String> refuse = reason -> {
-            Map<Long, DigestReply> replies = MemberIds.byId();
-            members.forEach(member -> replies.put(member.id(), DigestReply.failed(reason)));
+            Map<Long, StateDigestResponse> replies = MemberIds.byId();
+            members.forEach(member -> replies.put(member.id(), StateDigestResponse.failed(reason)));
             report.accept(replies);
         };
-        var unused = new HangingPinDetector(caller, clusterId, route::schedule, patienceNanos / 2)
+        var unused = new HungSnapshotCaptureDetector(caller, clusterId, route::schedule, patienceNanos / 2)
                 .find(candidates)
-                .thenAccept(hanging -> hanging.map(HangingPinDetector::describe)
+                .thenAccept(hanging -> hanging.map(HungSnapshotCaptureDetector::describe)
                         .ifPresentOrElse(
                                 refuse, () -> tryPin(candidates, () -> compare(members, report, reply), refuse)));
     }
@@ -152,9 +152,9 @@ public final class ClusterStateVerifier {
                 });
     }
 
-    private void compare(List<Member> members, Consumer<Map<Long, DigestReply>> report, Reply<Verification> reply) {
+    private void compare(List<Member> members, Consumer<Map<Long, StateDigestResponse>> report, Reply<Verification> reply) {
         prepare(members, route.nanoTime() + patienceNanos / 2, prepared -> {
-            if (prepared.values().stream().allMatch(one -> one.stage() == DigestReply.Stage.FAILED)) {
+            if (prepared.values().stream().allMatch(one -> one.stage() == StateDigestResponse.Stage.FAILED)) {
                 report.accept(prepared);
                 return;
             }
@@ -163,7 +163,7 @@ public final class ClusterStateVerifier {
                     done -> askAll(
                             members,
                             member -> {
-                                CompletableFuture<DigestReply> result = new CompletableFuture<>();
+                                CompletableFuture<StateDigestResponse> result = new CompletableFuture<>();
                                 onReply(
                                         member,
                                         Objects.requireNonNull(prepared.get(member.id())),
@@ -182,9 +182,9 @@ public final class ClusterStateVerifier {
      * Tells each member that a verification is about to append its marker entry to the log. Then waits, at most until
      * {@code untilNanos}, for the members to finish any snapshots in progress.
      */
-    private void prepare(List<Member> members, long untilNanos, Consumer<Map<Long, DigestReply>> next) {
+    private void prepare(List<Member> members, long untilNanos, Consumer<Map<Long, StateDigestResponse>> next) {
         askAll(members, member -> ask(member, true).exceptionally(ClusterStateVerifier::failure), prepared -> {
-            if (prepared.containsValue(DigestReply.WRITING)
+            if (prepared.containsValue(StateDigestResponse.WRITING)
                     && !route.hasStopped()
                     && untilNanos - route.nanoTime() > POLL_NANOS) {
                 route.schedule(() -> prepare(members, untilNanos, next), POLL_NANOS);
@@ -196,9 +196,9 @@ public final class ClusterStateVerifier {
 
     private static void askAll(
             List<Member> members,
-            Function<Member, CompletableFuture<DigestReply>> ask,
-            Consumer<Map<Long, DigestReply>> next) {
-        Map<Long, DigestReply> replies = Collections.synchronizedMap(MemberIds.byId());
+            Function<Member, CompletableFuture<StateDigestResponse>> ask,
+            Consumer<Map<Long, StateDigestResponse>> next) {
+        Map<Long, StateDigestResponse> replies = Collections.synchronizedMap(MemberIds.byId());
         var unused = CompletableFuture.allOf(members.stream()
                         .map(member -> ask.apply(member).thenAccept(reply -> replies.put(member.id(), reply)))
                         .toArray(CompletableFuture[]::new))
@@ -212,26 +212,26 @@ public final class ClusterStateVerifier {
      * @param sinceNanos the time at which the verification's marker entry was committed, or at which the member last
      *     reported that it was computing its digest
      */
-    private void onReply(Member member, DigestReply reply, long sinceNanos, CompletableFuture<DigestReply> result) {
+    private void onReply(Member member, StateDigestResponse reply, long sinceNanos, CompletableFuture<StateDigestResponse> result) {
         switch (reply.stage()) {
             case DONE, FAILED -> result.complete(reply);
             case WRITING ->
                 poll(
                         member,
-                        DigestReply.failed("it has not written its snapshot in time; raise the timeout"),
+                        StateDigestResponse.failed("it has not written its snapshot in time; raise the timeout"),
                         route.nanoTime(),
                         result);
             case WAITING ->
                 poll(
                         member,
-                        DigestReply.failed("it is behind, or has caught up by a snapshot; try again"),
+                        StateDigestResponse.failed("it is behind, or has caught up by a snapshot; try again"),
                         sinceNanos,
                         result);
         }
     }
 
     /** Polls a member again after a delay, or completes {@code result} with {@code otherwise} if the time is up. */
-    private void poll(Member member, DigestReply otherwise, long sinceNanos, CompletableFuture<DigestReply> result) {
+    private void poll(Member member, StateDigestResponse otherwise, long sinceNanos, CompletableFuture<StateDigestResponse> result) {
         if (route.hasStopped() || leftNanos() <= 2 * POLL_NANOS || route.nanoTime() - sinceNanos > patienceNanos) {
             result.complete(otherwise);
             return;
@@ -249,27 +249,27 @@ public final class ClusterStateVerifier {
                 POLL_NANOS);
     }
 
-    private CompletableFuture<DigestReply> ask(Member member, boolean prepare) {
-        DigestRequest request = new DigestRequest(member.id(), nonce, prepare, leftNanos());
+    private CompletableFuture<StateDigestResponse> ask(Member member, boolean prepare) {
+        StateDigestRequest request = new StateDigestRequest(member.id(), nonce, prepare, leftNanos());
         if (local != null && local.id() == member.id()) {
             return CompletableFuture.completedFuture(local.answer(request));
         }
         Duration timeout = Duration.ofNanos(Math.max(1, Math.min(patienceNanos / 2, request.leftNanos())));
         return RpcCalls.send(caller, clusterId, member.address(), CallKind.DIGEST, request.encode(), timeout)
-                .thenApply(RpcCalls.decoding(member.address(), DigestReply::decode));
+                .thenApply(RpcCalls.decoding(member.address(), StateDigestResponse::decode));
     }
 
-    private static DigestReply failure(Throwable error) {
+    private static StateDigestResponse failure(Throwable error) {
         String text = RpcCalls.text(error);
         if (!RpcCalls.is(CallException.Kind.REFUSED, error)) {
-            return DigestReply.failed("it does not answer: " + text);
+            return StateDigestResponse.failed("it does not answer: " + text);
         }
         if (RpcCalls.isOtherCluster(error)) {
-            return DigestReply.failed("its replica does not run at its address");
+            return StateDigestResponse.failed("its replica does not run at its address");
         }
         boolean older =
                 RpcCalls.isUnknownKind(CallKind.DIGEST, text) || RefusalPhrase.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
-        return DigestReply.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
+        return StateDigestResponse.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
     }
 
     private long leftNanos() {

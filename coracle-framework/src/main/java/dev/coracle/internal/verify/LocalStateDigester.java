@@ -7,10 +7,10 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.CommandTracker;
+import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.StateMachineSnapshotter;
-import dev.coracle.internal.state.StatePinPermit;
+import dev.coracle.internal.state.SnapshotCapturePermit;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Optional;
@@ -43,9 +43,9 @@ public final class LocalStateDigester {
     private final long id;
     private final MemberLogger log;
     private final Supplier<Optional<StateMachine.PinnedState>> pins;
-    private final StatePinPermit permit;
+    private final SnapshotCapturePermit permit;
     private final Supplier<Membership> membership;
-    private final CommandTracker commands;
+    private final RunningCommandTracker commands;
     private final World.Worker worker;
     private final MemberTiming timing;
 
@@ -55,7 +55,7 @@ public final class LocalStateDigester {
     private volatile @Nullable Job current;
     /**
      * The captured state that is waiting to be hashed, or null. The thread that takes the state from this reference
-     * must close it and release the {@code StatePinPermit}.
+     * must close it and release the {@code SnapshotCapturePermit}.
      */
     private final AtomicReference<StateMachine.@Nullable PinnedState> pinned = new AtomicReference<>();
 
@@ -65,9 +65,9 @@ public final class LocalStateDigester {
             long id,
             MemberLogger log,
             Supplier<Optional<StateMachine.PinnedState>> pins,
-            StatePinPermit permit,
+            SnapshotCapturePermit permit,
             Supplier<Membership> membership,
-            CommandTracker commands,
+            RunningCommandTracker commands,
             World.Worker worker,
             MemberTiming timing) {
         this.id = id;
@@ -82,21 +82,21 @@ public final class LocalStateDigester {
 
     /** Handles a {@code CallKind.DIGEST} request. Does not block or run application code. */
     public byte[] handle(byte[] request) throws MalformedException {
-        return answer(DigestRequest.decode(request)).encode();
+        return answer(StateDigestRequest.decode(request)).encode();
     }
 
     long id() {
         return id;
     }
 
-    synchronized DigestReply answer(DigestRequest request) {
+    synchronized StateDigestResponse answer(StateDigestRequest request) {
         if (request.member() != id) {
-            return DigestReply.failed(MemberIds.nameOf(id) + " answers at its address");
+            return StateDigestResponse.failed(MemberIds.nameOf(id) + " answers at its address");
         }
         Job job = current;
         if (job == null || job.nonce != request.nonce()) {
             if (!request.prepare()) {
-                return DigestReply.failed("it has restarted, or another verification has begun; try again");
+                return StateDigestResponse.failed("it has restarted, or another verification has begun; try again");
             }
             job = new Job(request.nonce(), timing.nanoTime() + request.leftNanos());
             current = job;
@@ -113,7 +113,7 @@ public final class LocalStateDigester {
         if (permit.tryAcquire()) {
             job.pinAndWrite(index);
         } else {
-            job.progress = DigestReply.failed("it is still writing an earlier snapshot; try again");
+            job.progress = StateDigestResponse.failed("it is still writing an earlier snapshot; try again");
         }
     }
 
@@ -178,7 +178,7 @@ public final class LocalStateDigester {
         private final long nonce;
         private final long deadlineNanos;
         private volatile long deferUntilNanos;
-        private volatile DigestReply progress = DigestReply.WAITING;
+        private volatile StateDigestResponse progress = StateDigestResponse.WAITING;
 
         Job(long nonce, long deadlineNanos) {
             this.nonce = nonce;
@@ -190,28 +190,28 @@ public final class LocalStateDigester {
         }
 
         boolean awaitsMark() {
-            return progress.stage() == DigestReply.Stage.WAITING && !isCancelled();
+            return progress.stage() == StateDigestResponse.Stage.WAITING && !isCancelled();
         }
 
         /**
          * Defers regular snapshots until the marker entry arrives. Returns {@code WRITING} while an earlier snapshot is
          * still in progress.
          */
-        DigestReply prepare() {
+        StateDigestResponse prepare() {
             deferUntilNanos = timing.nanoTime() + DEFERRAL_ELECTION_TIMEOUTS * timing.electionNanos();
             permit.deferSnapshotsWhile(() -> awaitsMark() && timing.nanoTime() - deferUntilNanos < 0);
-            return permit.isHeld() ? DigestReply.WRITING : progress;
+            return permit.isHeld() ? StateDigestResponse.WRITING : progress;
         }
 
         /**
          * Captures the state machine's state for hashing, and returns true. If that fails, releases the
-         * {@code StatePinPermit} and returns false.
+         * {@code SnapshotCapturePermit} and returns false.
          */
         boolean pin() {
-            progress = DigestReply.WRITING;
+            progress = StateDigestResponse.WRITING;
             permit.setPinning(true);
             if (!guarded("pinning", () -> pins.get().ifPresentOrElse(pinned::set, this::reportNoDigest))
-                    || progress.stage() == DigestReply.Stage.FAILED) {
+                    || progress.stage() == StateDigestResponse.Stage.FAILED) {
                 permit.release();
                 return false;
             }
@@ -230,7 +230,7 @@ public final class LocalStateDigester {
         }
 
         private void reportNoDigest() {
-            progress = DigestReply.failed("its DiskStateMachine does not implement digest()");
+            progress = StateDigestResponse.failed("its DiskStateMachine does not implement digest()");
         }
 
         private void write(long index, List<Long> members) {
@@ -244,8 +244,8 @@ public final class LocalStateDigester {
                 if (state != null) {
                     boolean commandsFollowed = members.size() > 1 && commands.lastIndex() > index;
                     guarded("writing", () -> {
-                        String digest = DigestStream.digest(state, this::isCancelled);
-                        progress = new DigestReply(DigestReply.Stage.DONE, digest, index, members, commandsFollowed);
+                        String digest = SnapshotHashingStream.digest(state, this::isCancelled);
+                        progress = new StateDigestResponse(StateDigestResponse.Stage.DONE, digest, index, members, commandsFollowed);
                     });
                     permit.release();
                 }
@@ -267,12 +267,12 @@ public final class LocalStateDigester {
                     return false;
                 }
                 if (e.thrown().getCause() instanceof StateMachineSnapshotter.UnavailableException unavailable) {
-                    progress = DigestReply.failed(String.valueOf(unavailable.getMessage()));
+                    progress = StateDigestResponse.failed(String.valueOf(unavailable.getMessage()));
                 } else {
                     e.log(log.named(action + " a snapshot for a verification failed"));
                     String hint =
                             e.thrown() instanceof ConcurrentModificationException ? ", so its state is not pinned" : "";
-                    progress = DigestReply.failed(action + " its snapshot threw " + e.getMessage() + hint);
+                    progress = StateDigestResponse.failed(action + " its snapshot threw " + e.getMessage() + hint);
                 }
                 return false;
             }

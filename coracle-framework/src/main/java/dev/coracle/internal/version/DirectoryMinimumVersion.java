@@ -7,7 +7,7 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -121,7 +121,7 @@ public final class DirectoryMinimumVersion implements NewMemberCompatibilityChec
      * reason why this member cannot guarantee that minimum yet.
      */
     private String write(CompatibilityVersion floor) {
-        if (directory.member().state() == ClusterFile.State.NEW) {
+        if (directory.member().state() == ClusterIdentityFile.State.NEW) {
             // Until the first start has finished, another directory may still take this member's ID.
             return "has not finished its first start";
         }

@@ -4,7 +4,7 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.RaftNodeHolder;
@@ -213,7 +213,7 @@ public final class MemberVersions implements GroupVersions {
         } else if (node.hasStopped()) {
             reply.failed(node.notRunning());
         } else if (timing.nanoTime() - deadlineNanos >= 0) {
-            reply.failed(VersionGate.refusal(needed, "the members could not be asked in time"));
+            reply.failed(CommandVersionGate.refusal(needed, "the members could not be asked in time"));
         } else if (!node.hasReplayed()) {
             timer.schedule(
                     () -> unlessAnyIsOlder(needed, deadlineNanos, reply, send),
@@ -237,14 +237,14 @@ public final class MemberVersions implements GroupVersions {
             if (obstacles.isEmpty()) {
                 unlessAnyIsOlder(needed, deadlineNanos, reply, send);
             } else {
-                reply.failed(VersionGate.refusal(needed, obstacles));
+                reply.failed(CommandVersionGate.refusal(needed, obstacles));
             }
         });
     }
 
     @Override
     public void askFounders(Consumer<Optional<CompatibilityVersion>> next) {
-        ClusterFile self = directory.member();
+        ClusterIdentityFile self = directory.member();
         if (self.dialect() != Dialect.NATIVE
                 || (self.isFirstMember() && self.founding().founders() == 0)) {
             next.accept(Optional.of(CompatibilityVersion.NONE));
@@ -264,7 +264,7 @@ public final class MemberVersions implements GroupVersions {
         if (answers.stream().anyMatch(answer -> answer.version().isNone())) {
             return Optional.empty();
         }
-        List<ClusterFile.Founding> founders = answers.stream()
+        List<ClusterIdentityFile.Founding> founders = answers.stream()
                 .map(VersionCall.Answer::founding)
                 .filter(founding -> founding.founders() > 0)
                 .toList();
@@ -272,7 +272,7 @@ public final class MemberVersions implements GroupVersions {
             return node.hasReplayed() ? Optional.of(CompatibilityVersion.NONE) : Optional.empty();
         }
         int level = Stream.concat(
-                        founders.stream().map(ClusterFile.Founding::level),
+                        founders.stream().map(ClusterIdentityFile.Founding::level),
                         answers.stream().map(answer -> answer.version().level()))
                 .reduce(CompatibilityVersion.LEVEL, Math::min);
         return Optional.of(new CompatibilityVersion(level, false, 0));

@@ -5,7 +5,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidTask;
+import dev.coracle.internal.request.VoidLeaderTask;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Reply;
@@ -16,7 +16,7 @@ import dev.coracle.raft.Check;
  *
  * @param leader performs the task on the leader; not part of the encoding
  */
-public record RequireVersionTask(CompatibilityVersion version, Leader leader) implements VoidTask {
+public record RequireVersionTask(CompatibilityVersion version, Leader leader) implements VoidLeaderTask {
     /** The leader's side of the task. */
     public interface Leader {
         void require(CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply);

@@ -142,7 +142,7 @@ public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
                 if (obstacles.isEmpty()) {
                     next.run();
                 } else {
-                    reply.failed(VersionGate.refusal(needed, obstacles));
+                    reply.failed(CommandVersionGate.refusal(needed, obstacles));
                 }
             });
         }

@@ -5,7 +5,7 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.directory.ClusterFile.Founding;
+import dev.coracle.internal.directory.ClusterIdentityFile.Founding;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.CallKind;

@@ -74,7 +74,7 @@ final class PooledWorker implements World.Worker, Agent {
             Thread.interrupted();
             due.run();
         } catch (Throwable thrown) {
-            RealWorker.report(onError, thrown);
+            DedicatedThreadWorker.report(onError, thrown);
         }
         return 1;
     }

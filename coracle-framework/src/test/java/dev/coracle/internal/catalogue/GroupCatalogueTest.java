@@ -22,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupCatalogueTest {
-    private static final GroupTraits COUNTER = new GroupTraits("counter", "application", false);
+    private static final ImmutableGroupProperties COUNTER = new ImmutableGroupProperties("counter", "application", false);
     private static final CatalogueCommand DECLARE = declare(
-            new GroupDeclaration("orders", 0, new GroupTraits("store", "store", true), 2),
+            new GroupDeclaration("orders", 0, new ImmutableGroupProperties("store", "store", true), 2),
             new GroupDeclaration("carts", 2, COUNTER, 0));
     private static final CatalogueCommand FORGET = new CatalogueCommand.Forget(List.of(3L));
 
@@ -61,8 +61,8 @@ class GroupCatalogueTest {
                         new GroupDeclaration("carts", 3, COUNTER, 0), "is a set of 2 shards",
                         new GroupDeclaration("carts", 0, COUNTER, 0), "declared as a single group",
                         new GroupDeclaration("orders", 0, COUNTER, 0), "has the type \"store\"",
-                        new GroupDeclaration("carts", 2, new GroupTraits("counter", "store", false), 0), "as a store",
-                        new GroupDeclaration("carts", 2, new GroupTraits("counter", "application", true), 0), "on disk",
+                        new GroupDeclaration("carts", 2, new ImmutableGroupProperties("counter", "store", false), 0), "as a store",
+                        new GroupDeclaration("carts", 2, new ImmutableGroupProperties("counter", "application", true), 0), "on disk",
                         new GroupDeclaration("new", 0, COUNTER, 0), "declared twice",
                         new GroupDeclaration("many", 253, COUNTER, 0), "at most 256")
                 .forEach((declared, reason) -> {
@@ -74,12 +74,12 @@ class GroupCatalogueTest {
 
     @Test
     void returningHostKeepsItsReplicaOrGetsANewMember() {
-        assertEquals(new ReplicaRow(3, 6, true), sample().group("carts/0").replicaOn(3));
+        assertEquals(new CatalogueReplicaRecord(3, 6, true), sample().group("carts/0").replicaOn(3));
         voters(1L, 2L, 3L, 4L);
         assertEquals(
-                new ReplicaRow(3, 6, false), catalogue.state().group("carts/0").replicaOn(3));
-        GroupRow orders = catalogue.state().group("orders");
-        assertEquals(new ReplicaRow(2L << 32 | 3, 13, false), orders.replicaOn(3));
+                new CatalogueReplicaRecord(3, 6, false), catalogue.state().group("carts/0").replicaOn(3));
+        CatalogueGroupRecord orders = catalogue.state().group("orders");
+        assertEquals(new CatalogueReplicaRecord(2L << 32 | 3, 13, false), orders.replicaOn(3));
         assertEquals(List.of(1L, 2L, 3L), orders.firstMembers());
     }
 
@@ -119,7 +119,7 @@ class GroupCatalogueTest {
         };
         apply.accept(new CatalogueCommand.Place(
                 new CatalogueCommand.Declare(List.of(new GroupDeclaration("few", 0, COUNTER, 0)), 9),
-                Map.of("few", new GroupLayout(List.of(1L, 2L), new ReplicaAssignment(2, 2, 2, 0)))));
+                Map.of("few", new GroupHostLayout(List.of(1L, 2L), new ReplicaAssignment(2, 2, 2, 0)))));
         apply.accept(move(4));
         apply.accept(new CatalogueCommand.Settle(List.of(new CatalogueCommand.Settle.Report("few", 13, true))));
         apply.accept(new CatalogueCommand.Pause(true));
@@ -129,7 +129,7 @@ class GroupCatalogueTest {
     private CatalogueCommand move(long target) {
         return new CatalogueCommand.Rearrange(List.of(new CatalogueCommand.Rearrange.Step(
                 catalogue.state().group("few"),
-                new GroupLayout(List.of(2L, target), new ReplicaAssignment(2, 2, 2, target)))));
+                new GroupHostLayout(List.of(2L, target), new ReplicaAssignment(2, 2, 2, target)))));
     }
 
     /** The files of {@code catalogue-2} were written when assignments were introduced. Never write them again. */
@@ -142,7 +142,7 @@ class GroupCatalogueTest {
         assertEquals(catalogue.state(), CatalogueState.decode(fixture(2, "snapshot")));
         assertArrayEquals(fixture(2, "snapshot"), catalogue.state().encode());
         assertEquals(
-                List.of(new ReplicaRow(2, 14, false), new ReplicaRow(1L << 32 | 4, 15, false)),
+                List.of(new CatalogueReplicaRecord(2, 14, false), new CatalogueReplicaRecord(1L << 32 | 4, 15, false)),
                 catalogue.state().group("few").replicas());
     }
 
@@ -173,7 +173,7 @@ class GroupCatalogueTest {
     private List<CatalogueCommand> live() {
         long key = sample().nextKey();
         GroupRestorePlan founding =
-                new GroupRestorePlan("copy", 0, 77, (key + 3) << 32 | 2, new SeedReplica(key + 3, 0), 2);
+                new GroupRestorePlan("copy", 0, 77, (key + 3) << 32 | 2, new RestoreSourceReplica(key + 3, 0), 2);
         List<CatalogueCommand> commands = List.of(
                 create("t", key),
                 new CatalogueCommand.Delete("carts", 2, false),

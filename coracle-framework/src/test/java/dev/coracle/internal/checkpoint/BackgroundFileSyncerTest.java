@@ -29,7 +29,7 @@ class BackgroundFileSyncerTest {
         List<CheckpointFileList.File> files = Stream.of("a", "b", "c")
                 .map(name -> new CheckpointFileList.File(name, 0, 0))
                 .toList();
-        sync = new BackgroundFileSyncer(new FileTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
+        sync = new BackgroundFileSyncer(new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
         Files.createFile(root.resolve("a"));
     }
 
@@ -67,7 +67,7 @@ class BackgroundFileSyncerTest {
         List<CheckpointFileList.File> files =
                 List.of(new CheckpointFileList.File("large", 3 * BackgroundFileSyncer.MOST_BYTES, 0));
         BackgroundFileSyncer large =
-                new BackgroundFileSyncer(new FileTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
+                new BackgroundFileSyncer(new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
         large.limitBacklog(BackgroundFileSyncer.MOST_BYTES);
         Files.createFile(root.resolve("large"));
         large.limitBacklog(BackgroundFileSyncer.MOST_BYTES + 1);
@@ -84,7 +84,7 @@ class BackgroundFileSyncerTest {
                 .mapToObj(number -> new CheckpointFileList.File("file" + (100 + number), 1, 0))
                 .toList();
         BackgroundFileSyncer many =
-                new BackgroundFileSyncer(new FileTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
+                new BackgroundFileSyncer(new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
         many.advanceTo(BackgroundFileSyncer.MOST_FILES);
         many.limitBacklog(0);
         many.advanceTo(BackgroundFileSyncer.MOST_FILES + 1);

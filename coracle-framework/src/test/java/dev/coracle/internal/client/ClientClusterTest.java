@@ -19,7 +19,7 @@ import dev.coracle.RaftException;
 import dev.coracle.StoppedMember;
 import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
@@ -317,7 +317,7 @@ class ClientClusterTest {
             }
             arrivals.incrementAndGet();
             return CompletableFuture.completedFuture(
-                    TaskCodec.failure(new Failure(Failure.Kind.UNKNOWN, first.id(), "the connection has ended")));
+                    LeaderTaskCodec.failure(new Failure(Failure.Kind.UNKNOWN, first.id(), "the connection has ended")));
         });
         try (RaftClient<String, Long> client = RaftClient.builder(Codec.utf8(), Codec.int64())
                 .addresses(relay.raftAddress())

@@ -27,7 +27,7 @@ import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.node.Disk;
@@ -507,7 +507,7 @@ class MembershipTest {
                     }
                     try {
                         ByteReader in = new ByteReader(request);
-                        TaskCodec.Head.read(in);
+                        LeaderTaskCodec.Head.read(in);
                         asked.complete(JoinTask.read(in));
                     } catch (ByteReader.MalformedException e) {
                         asked.completeExceptionally(e);

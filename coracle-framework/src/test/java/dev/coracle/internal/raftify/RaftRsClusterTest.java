@@ -22,7 +22,7 @@ import dev.coracle.codec.raftify.Peers;
 import dev.coracle.codec.raftify.ProposeArgs;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.Transport;
@@ -105,7 +105,7 @@ class RaftRsClusterTest {
                     .containsExactly(a.raftAddress(), b.raftAddress(), c.raftAddress());
         }
         for (String name : List.of("a", "b", "c")) {
-            assertThat(ClusterFile.read(new FileDisk(), cluster.directory(name)).dialect())
+            assertThat(ClusterIdentityFile.read(new FileDisk(), cluster.directory(name)).dialect())
                     .isEqualTo(Dialect.RAFT_RS);
         }
     }

@@ -16,7 +16,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.codec.raftify.ChangeConfigArgs;
 import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.ChangeConfigResultType;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.node.FileDisk;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeSingle;
@@ -298,7 +298,7 @@ class RaftifyMemberTest {
         cluster.stop("a");
         cluster.stop("b");
         for (String name : List.of("a", "b")) {
-            ClusterFile file = ClusterFile.read(new FileDisk(), cluster.directory(name));
+            ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), cluster.directory(name));
             assertThat(file.past().removed()).containsExactly(3L);
             assertThat(file.past().nextId()).isEqualTo(4);
         }

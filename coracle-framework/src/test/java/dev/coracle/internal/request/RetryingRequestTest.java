@@ -16,13 +16,13 @@ import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.ProposeTask;
-import dev.coracle.internal.command.SessionWindow;
+import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.NativeLogFormat;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Failure;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 /** The certainty with which a session's command ends, for scripted answers in simulated time. */
 class RetryingRequestTest {
     private static final SessionId SESSION = new SessionId(1, 1);
-    private static final byte[] RESULT = TaskCodec.result(new ProposeTask<>(new byte[1], Codec.int64()), 7L, "");
+    private static final byte[] RESULT = LeaderTaskCodec.result(new ProposeTask<>(new byte[1], Codec.int64()), 7L, "");
 
     private final Script script = new Script();
     private final CommandSender<String, Long> requests = new CommandSender<>(
@@ -44,13 +44,13 @@ class RetryingRequestTest {
                     Codec.utf8(),
                     Codec.int64(),
                     RetryingRequestTest::check,
-                    command -> CommandRequirements.USUAL,
+                    command -> CommandAppendPreconditions.USUAL,
                     NativeLogFormat.INSTANCE,
                     () -> 1L,
                     100,
                     name -> name),
             new PendingRequestTracker(script, 1_000, Duration.ofSeconds(1)),
-            VersionGate.ofClient(script, () -> 1));
+            CommandVersionGate.ofClient(script, () -> 1));
 
     private static void check(String command) {
         if (command.equals("expired")) {
@@ -59,7 +59,7 @@ class RetryingRequestTest {
     }
 
     /** Answers each try from a list, whose last answer is repeated. Throws if the list is empty. */
-    private static final class Script extends LeaderRoute implements RequestOrigin {
+    private static final class Script extends LeaderRequestRouter implements RequestSubmitterContext {
         private final Queue<byte[]> answers = new ArrayDeque<>();
         private final List<Long> tryNanos = new ArrayList<>();
         private long firstTryNanos = Long.MAX_VALUE;
@@ -67,7 +67,7 @@ class RetryingRequestTest {
         private RetryingRequest<?> interrupted;
 
         Script() {
-            super(new ParkedRequests());
+            super(new RequestRetryQueue());
         }
 
         void answer(byte[]... next) {
@@ -119,7 +119,7 @@ class RetryingRequestTest {
         }
 
         @Override
-        public LeaderRoute route() {
+        public LeaderRequestRouter route() {
             return this;
         }
 
@@ -149,28 +149,28 @@ class RetryingRequestTest {
     }
 
     private ClientSession<String, Long> opened() {
-        return Internals.session(requests, SessionWindow.opened(SESSION));
+        return Internals.session(requests, SessionSequenceWindow.opened(SESSION));
     }
 
     @Test
     void noFailureOfALaterTryRemovesTheDoubt() {
         for (Failure.Kind kind : Failure.Kind.values()) {
-            script.answer(TaskCodec.failure(failure(kind)));
+            script.answer(LeaderTaskCodec.failure(failure(kind)));
             assertThat(certainty(opened().propose("x")).name())
                     .isEqualTo(kind.certainty().name());
-            assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+            assertThat(certainty(Internals.session(requests, SessionSequenceWindow.resumed(SESSION, 1))
                             .propose("x")))
                     .as("resumed, %s", kind)
                     .isEqualTo(UNKNOWN);
-            script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), TaskCodec.failure(failure(kind)));
+            script.answer(LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), LeaderTaskCodec.failure(failure(kind)));
             assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
         }
     }
 
     @Test
     void aPassingRefusalDoesNotEndACommandThatMayHaveBeenApplied() {
-        byte[] refusal = TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED));
-        script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), refusal, refusal, RESULT);
+        byte[] refusal = LeaderTaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED));
+        script.answer(LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), refusal, refusal, RESULT);
         assertThat(opened().propose("x")).isCompletedWithValue(7L);
 
         script.answer(refusal, RESULT);
@@ -179,8 +179,8 @@ class RetryingRequestTest {
 
     @Test
     void triesGrowLongerOnlyAtOneLeader() {
-        byte[] first = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 1, "silent"));
-        byte[] second = TaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 2, "silent"));
+        byte[] first = LeaderTaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 1, "silent"));
+        byte[] second = LeaderTaskCodec.failure(new Failure(Failure.Kind.TIMED_OUT, 2, "silent"));
         script.firstTryNanos = 1000;
         script.answer(first, first, first, second, RESULT);
         assertThat(opened().propose("x")).isDone();
@@ -190,9 +190,9 @@ class RetryingRequestTest {
     @Test
     void aRefusalByTheLogRemovesTheDoubt() {
         script.answer(
-                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
-                TaskCodec.refusalByLog(failure(Failure.Kind.COMMAND_REFUSED)));
-        assertThat(certainty(Internals.session(requests, SessionWindow.resumed(SESSION, 1))
+                LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                LeaderTaskCodec.refusalByLog(failure(Failure.Kind.COMMAND_REFUSED)));
+        assertThat(certainty(Internals.session(requests, SessionSequenceWindow.resumed(SESSION, 1))
                         .propose("x")))
                 .isEqualTo(NOT_DONE);
     }
@@ -200,20 +200,20 @@ class RetryingRequestTest {
     @Test
     void aQueryLeavesNoDoubt() {
         script.answer(
-                TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
-                TaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED)));
+                LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)),
+                LeaderTaskCodec.failure(failure(Failure.Kind.COMMAND_REFUSED)));
         assertThat(certainty(requests.query("x", requests.timeout(), false))).isEqualTo(NOT_DONE);
     }
 
     @Test
     void aCommandWithoutASessionIsNotRepeatedAfterAnUnknownOutcome() {
-        script.answer(TaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), RESULT);
+        script.answer(LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), RESULT);
         assertThat(certainty(requests.propose("x", requests.timeout()))).isEqualTo(UNKNOWN);
     }
 
     @Test
     void aResumedSessionDoubtsItsOwnCheckForOneWindow() {
-        ClientSession<String, Long> session = Internals.session(requests, SessionWindow.resumed(SESSION, 5));
+        ClientSession<String, Long> session = Internals.session(requests, SessionSequenceWindow.resumed(SESSION, 5));
         script.answer(RESULT);
         for (int i = 0; i < ClientSessionTable.WINDOW; i++) {
             assertThat(certainty(session.propose("expired"))).isEqualTo(UNKNOWN);

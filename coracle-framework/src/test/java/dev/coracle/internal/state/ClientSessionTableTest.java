@@ -44,7 +44,7 @@ class ClientSessionTableTest {
 
     private static ClientSessionTable.Pinned decode(byte[] bytes) throws IOException, MalformedException {
         byte[] section = new ByteWriter().bytes(bytes).toByteArray();
-        return ClientSessionTable.decode(new SectionReader("sessions", new ByteArrayInputStream(section)));
+        return ClientSessionTable.decode(new SnapshotSectionReader("sessions", new ByteArrayInputStream(section)));
     }
 
     static byte[] encode(ClientSessionTable.Pinned pinned) {

@@ -114,7 +114,7 @@ class DivergenceDetectorTest {
         String own = String.format("%08x", node(3).chain.end().hash());
         String leaders = String.format("%08x", node(1).chain.end().hash());
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
-                .isInstanceOf(DivergedException.class)
+                .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
                         "node 3 has applied different entries than node 1, with which a majority agrees: up to index 12 the"
                                 + " hash of all entries is " + own + " here and " + leaders + " there. ");
@@ -134,7 +134,7 @@ class DivergenceDetectorTest {
         node(1).apply(101, 90_050);
         node(2).apply(101, 90_050);
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
-                .isInstanceOf(DivergedException.class)
+                .isInstanceOf(StateDivergedException.class)
                 .hasMessageContaining("up to index 100 ");
     }
 
@@ -146,7 +146,7 @@ class DivergenceDetectorTest {
         node(3).apply(1, 1);
         applyAll(2, 5);
         assertThatThrownBy(() -> heartbeat(1, 2, 3))
-                .isInstanceOf(DivergedException.class)
+                .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
                         "node 1 leads and has applied different entries than a majority of its cluster: up to"
                                 + " index 5 ")
@@ -184,7 +184,7 @@ class DivergenceDetectorTest {
             heartbeat(1, 2);
         }
         assertThatThrownBy(() -> heartbeat(1, 2))
-                .isInstanceOf(DivergedException.class)
+                .isInstanceOf(StateDivergedException.class)
                 .hasMessageStartingWith(
                         "node 2 has applied different entries than node 1, its leader, and no majority says");
     }
@@ -237,7 +237,7 @@ class DivergenceDetectorTest {
         start(3);
         node(3).applyWrongly(1);
         int rounds = 0;
-        DivergedException found = null;
+        StateDivergedException found = null;
         while (found == null && rounds < 20) {
             long leaders = 10L * rounds;
             node(1).apply(leaders + 1, leaders + 10);
@@ -248,7 +248,7 @@ class DivergenceDetectorTest {
             }
             try {
                 heartbeat(1, 2, 3);
-            } catch (DivergedException e) {
+            } catch (StateDivergedException e) {
                 found = e;
             }
             rounds++;
@@ -359,7 +359,7 @@ class DivergenceDetectorTest {
                         heartbeat(1, 3);
                     }
                 })
-                .isInstanceOf(DivergedException.class);
+                .isInstanceOf(StateDivergedException.class);
 
         node(1).apply(6, 6);
         assertThat(node(1).check.forFollower(2)).isNotNull();

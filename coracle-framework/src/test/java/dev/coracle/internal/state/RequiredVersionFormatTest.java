@@ -2,9 +2,9 @@ package dev.coracle.internal.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.internal.directory.ClusterFile;
-import dev.coracle.internal.directory.EffectAgreementFile;
-import dev.coracle.internal.effects.state.MatchedDigestStore;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
@@ -62,8 +62,8 @@ class RequiredVersionFormatTest {
                 address=127.0.0.1:60061
                 crc32c=%s
                 """.formatted(format, number, flag == null ? "" : flag + "\n", checksum);
-        Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
-        ClusterFile file = ClusterFile.read(new FileDisk(), directory);
+        Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
+        ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
         assertThat(file.floor()).isEqualTo(new CompatibilityVersion(level, onDisk, 7));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
@@ -88,10 +88,10 @@ class RequiredVersionFormatTest {
                 founder-level=9
                 crc32c=524d77f3
                 """;
-        Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
-        ClusterFile file = ClusterFile.read(new FileDisk(), directory);
+        Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
+        ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
         assertThat(file.floor()).isEqualTo(CompatibilityVersion.NORMALIZED_EFFECTS);
-        assertThat(file.founding()).isEqualTo(new ClusterFile.Founding(3, 9));
+        assertThat(file.founding()).isEqualTo(new ClusterIdentityFile.Founding(3, 9));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
     }
@@ -116,17 +116,17 @@ class RequiredVersionFormatTest {
                 new-founders=1
                 crc32c=5a93702c
                 """;
-        Path path = Files.writeString(directory.resolve(ClusterFile.NAME), text);
-        ClusterFile file = ClusterFile.read(new FileDisk(), directory);
+        Path path = Files.writeString(directory.resolve(ClusterIdentityFile.NAME), text);
+        ClusterIdentityFile file = ClusterIdentityFile.read(new FileDisk(), directory);
         assertThat(file.floor()).isEqualTo(CompatibilityVersion.RECORDED_EFFECTS);
-        assertThat(file.founding()).isEqualTo(new ClusterFile.Founding(1, 8));
+        assertThat(file.founding()).isEqualTo(new ClusterIdentityFile.Founding(1, 8));
         file.write(new FileDisk(), directory);
         assertThat(path).hasContent(text);
 
         Files.write(
                 directory.resolve("effects-agreed"),
                 HexFormat.of().parseHex("0000000000000003000000000000000900000002000000000000000b4820bd22"));
-        assertThat(new EffectAgreementFile(new FileDisk(), directory, 7).read())
-                .isEqualTo(new MatchedDigestStore.Range(3, 9));
+        assertThat(new VerifiedDigestIndexFile(new FileDisk(), directory, 7).read())
+                .isEqualTo(new VerifiedDigestIndexStore.Range(3, 9));
     }
 }

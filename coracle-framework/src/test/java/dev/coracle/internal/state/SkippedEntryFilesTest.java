@@ -3,7 +3,7 @@ package dev.coracle.internal.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.World;
-import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.settings.ClusterLogEntryId;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,8 +19,8 @@ class SkippedEntryFilesTest {
         }
         SkippedEntryFiles files = new SkippedEntryFiles(World.real().disk(), directory);
 
-        files.update(List.of(new ClusterEntryId(-1, 3)), -1, 20);
-        files.update(List.of(new ClusterEntryId(-1, 17), new ClusterEntryId(-1, 21)), -1, 20);
+        files.update(List.of(new ClusterLogEntryId(-1, 3)), -1, 20);
+        files.update(List.of(new ClusterLogEntryId(-1, 17), new ClusterLogEntryId(-1, 21)), -1, 20);
         assertThat(directory.resolve("skip.ffffffffffffffff-17")).isEmptyFile();
         assertThat(files.indexes()).containsExactlyInAnyOrder(17L, 21L);
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.TlsFixtures;
 import dev.coracle.World;
-import dev.coracle.internal.world.RealClock;
+import dev.coracle.internal.world.SystemClockSource;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -35,7 +35,7 @@ class CredentialWatcherTest {
     void unusedCredentialsAreNotPolledAndTheirNextUseReadsTheFiles(@TempDir Path folder) throws Exception {
         Path authorities = TlsFixtures.write(folder.resolve("authorities"), "authority");
         CredentialFiles files = new CredentialFiles(null, null, authorities, null, "");
-        ReloadableCredentials credentials = files.load(new RealClock());
+        ReloadableCredentials credentials = files.load(new SystemClockSource());
         CredentialWatcher.watch(files, credentials, worker);
         for (int i = 0; i < 5; i++) {
             assertThat(credentials.withdrawals()).isZero();

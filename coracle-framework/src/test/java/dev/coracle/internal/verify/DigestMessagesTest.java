@@ -15,23 +15,23 @@ class DigestMessagesTest {
     private static final byte[] REPLY =
             HexFormat.of().parseHex("02000000026162000000000000000500000001000000000000000301");
 
-    private static DigestReply done(long index) {
-        return new DigestReply(DigestReply.Stage.DONE, "ab", index, List.of(3L), true);
+    private static StateDigestResponse done(long index) {
+        return new StateDigestResponse(StateDigestResponse.Stage.DONE, "ab", index, List.of(3L), true);
     }
 
     @Test
     void theWireFormatStays() throws Exception {
-        DigestRequest request = new DigestRequest(2, 7, true, 9);
+        StateDigestRequest request = new StateDigestRequest(2, 7, true, 9);
         assertThat(request.encode()).isEqualTo(REQUEST);
-        assertThat(DigestRequest.decode(REQUEST)).isEqualTo(request);
+        assertThat(StateDigestRequest.decode(REQUEST)).isEqualTo(request);
         assertThat(done(5).encode()).isEqualTo(REPLY);
-        assertThat(DigestReply.decode(REPLY)).isEqualTo(done(5));
+        assertThat(StateDigestResponse.decode(REPLY)).isEqualTo(done(5));
     }
 
     @Test
     void mutatedMessagesAreReadOrRefused() {
-        mutate(REQUEST, DigestRequest::decode);
-        mutate(REPLY, DigestReply::decode);
+        mutate(REQUEST, StateDigestRequest::decode);
+        mutate(REPLY, StateDigestResponse::decode);
     }
 
     private static void mutate(byte[] sound, RpcCalls.Decoder<?> decoder) {
@@ -46,7 +46,7 @@ class DigestMessagesTest {
 
     @Test
     void otherIndexesAndUnaskedMembersAreNotCompared() {
-        assertThat(DigestComparison.of(Map.of(1L, done(5), 2L, done(6))).problems())
+        assertThat(StateDigestComparison.of(Map.of(1L, done(5), 2L, done(6))).problems())
                 .containsExactly(
                         "node 2 cannot be compared: it pinned its state at another index; try again",
                         "node 3 cannot be compared: it has just joined; try again");

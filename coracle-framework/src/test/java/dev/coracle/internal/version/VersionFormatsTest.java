@@ -6,10 +6,10 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.directory.ClusterFile;
+import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -77,10 +77,10 @@ class VersionFormatsTest {
     void aFounderStatesItsLevelBehindWhatLevel8Reads() throws Exception {
         String reply = "0000000300000000" + "00000000" + "0000000900" + "00000003";
         var answer =
-                new VersionCall.Answer(CompatibilityVersion.NORMALIZED_EFFECTS, "", new ClusterFile.Founding(3, 9));
+                new VersionCall.Answer(CompatibilityVersion.NORMALIZED_EFFECTS, "", new ClusterIdentityFile.Founding(3, 9));
         assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply + "00000009");
         assertThat(VersionCall.Answer.decode(answer.encode())).isEqualTo(answer);
-        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply)).founding()).isEqualTo(new ClusterFile.Founding(3, 8));
+        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply)).founding()).isEqualTo(new ClusterIdentityFile.Founding(3, 8));
     }
 
     @Test
@@ -97,9 +97,9 @@ class VersionFormatsTest {
         byte[] request = HEX.parseHex("00" + "0000000000000009" + "0000000300000007");
         RequireVersionTask task = new RequireVersionTask(VERSION, null);
         assertThat(task.kind().number()).isEqualTo(51);
-        assertThat(TaskCodec.request(task, false, 9)).isEqualTo(request);
+        assertThat(LeaderTaskCodec.request(task, false, 9)).isEqualTo(request);
         ByteReader in = new ByteReader(request);
-        assertThat(TaskCodec.Head.read(in)).isEqualTo(new TaskCodec.Head(false, false, 9));
+        assertThat(LeaderTaskCodec.Head.read(in)).isEqualTo(new LeaderTaskCodec.Head(false, false, 9));
         assertThat(RequireVersionTask.read(in, null)).isEqualTo(task);
     }
 

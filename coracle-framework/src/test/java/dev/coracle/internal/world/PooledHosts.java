@@ -102,7 +102,7 @@ final class PooledHosts implements AutoCloseable {
 
         Host(int id, Path directory, int groups) throws StorageException {
             this.id = id;
-            pools = new RealThreads().share("pooled" + id, System::nanoTime, errors::add);
+            pools = new PlatformThreadWorkerFactory().share("pooled" + id, System::nanoTime, errors::add);
             files = new HostStorage(
                     new FileDisk(),
                     directory,

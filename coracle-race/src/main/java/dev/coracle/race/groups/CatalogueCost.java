@@ -4,11 +4,11 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.GroupRowMap;
-import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.hosts.planner.HostProfile;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueGroupMap;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.planner.HostPlacementInfo;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.raft.ConfState;
 import java.util.List;
@@ -28,18 +28,18 @@ import java.util.stream.Stream;
 final class CatalogueCost {
     private static final List<Long> HOSTS =
             LongStream.rangeClosed(1, CatalogueState.MAX_HOSTS).boxed().toList();
-    private static final GroupTraits TRAITS = new GroupTraits("tenant", "", false);
+    private static final ImmutableGroupProperties TRAITS = new ImmutableGroupProperties("tenant", "", false);
     private static final int TURNS = 21;
     private static final int CYCLES = 200;
 
     private final List<GroupCatalogue> catalogues =
             Stream.generate(GroupCatalogue::new).limit(HOSTS.size()).toList();
-    private final HostProfileSurvey survey = new HostProfileSurvey(
+    private final HostPlacementInfoSet survey = new HostPlacementInfoSet(
             HOSTS,
             HOSTS.stream()
                     .collect(Collectors.toMap(
                             id -> id,
-                            id -> new HostProfile(
+                            id -> new HostPlacementInfo(
                                     id, "", "", Map.of(TRAITS.type(), 3), "", Set.of(), Set.of(), List.of()))),
             Map.of(),
             Set.of());
@@ -69,7 +69,7 @@ final class CatalogueCost {
     private double time() {
         long beginNanos = System.nanoTime();
         for (int i = 0; i < CYCLES; i++) {
-            GroupRow row = create();
+            CatalogueGroupRecord row = create();
             apply(new CatalogueCommand.Delete(row.name(), row.id(), true));
             apply(new CatalogueCommand.Dropped(row.hosts().stream()
                     .map(host -> new CatalogueCommand.Dropped.Stop(row.name(), row.id(), host, 3))
@@ -78,7 +78,7 @@ final class CatalogueCost {
         return (System.nanoTime() - beginNanos) / 1e3 / CYCLES;
     }
 
-    private GroupRow create() {
+    private CatalogueGroupRecord create() {
         CatalogueState state = catalogues.get(0).state();
         String name = "tenant-" + state.nextGroup();
         apply(new CatalogueCommand.Create(
@@ -91,7 +91,7 @@ final class CatalogueCost {
     private void apply(CatalogueCommand command) {
         byte[] entry = CatalogueCommand.CODEC.encode(command);
         for (GroupCatalogue catalogue : catalogues) {
-            GroupRowMap before = catalogue.state().groups();
+            CatalogueGroupMap before = catalogue.state().groups();
             String result = catalogue.apply(CatalogueCommand.CODEC.decode(entry));
             if (!result.equals(GroupCatalogue.ACCEPTED)
                     || catalogue.state().groups().changedSince(before).size() > 1) {

@@ -35,7 +35,7 @@ final class BankBugs {
             new Mutant(
                     "a group takes a return before it has logged the receipt",
                     RULE,
-                    "internal/effects/leader/SenderReceiptSync.java",
+                    "internal/effects/leader/MessageReceiptSynchronizer.java",
                     "!state.hasPending(address)",
                     "true"));
 

@@ -10,7 +10,7 @@ final class CheckpointBugs {
             bug(
                     "a checkpoint's new file is not synced",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "PinnedCheckpoint.java",
+                    "PendingSnapshotCheckpoint.java",
                     "next.tree().sync(name);",
                     "next.tree().find(name);"),
             bug(
@@ -28,19 +28,19 @@ final class CheckpointBugs {
             bug(
                     "a checksum is reused by name",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "PinnedCheckpoint.java",
+                    "PendingSnapshotCheckpoint.java",
                     "boolean shared = next.tree().has(file.name(), found);",
                     "boolean shared = file.name().contains(\"/\") && next.files().containsKey(file.name());"),
             bug(
                     "a file that changes is linked into the working directory",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "WorkingDirectory.java",
+                    "StateMachineWorkingDirectory.java",
                     "copies.contains(file.name()) || ",
                     ""),
             bug(
                     "a file that changes stays linked in a checkpoint",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "PinnedCheckpoint.java",
+                    "PendingSnapshotCheckpoint.java",
                     "tree.replace(name, tree, false);",
                     ""),
             bug(

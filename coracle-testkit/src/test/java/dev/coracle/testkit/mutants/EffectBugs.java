@@ -75,7 +75,7 @@ final class EffectBugs {
             new Mutant(
                     "a full group takes commands",
                     "EFFECTS_BOUNDED",
-                    "internal/effects/leader/EffectAdmission.java",
+                    "internal/effects/leader/OutboxBackpressureGate.java",
                     "EffectMemoryLimits.Part full = fullFor(data, needed);",
                     "EffectMemoryLimits.Part full = data.length > 0 ? null : fullFor(data, needed);"),
             new Mutant(

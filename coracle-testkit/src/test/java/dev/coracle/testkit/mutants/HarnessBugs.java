@@ -140,7 +140,7 @@ final class HarnessBugs {
             new Mutant(
                     "the file that says who the node is is not synced",
                     KEPT,
-                    "internal/directory/ClusterFile.java",
+                    "internal/directory/ClusterIdentityFile.java",
                     "                file.sync();\n",
                     ""),
             new Mutant(
@@ -330,13 +330,13 @@ final class HarnessBugs {
             new Mutant(
                     "nobody learns where members have moved",
                     COME_AND_GO,
-                    "internal/membership/LeaderlessPeerSearch.java",
+                    "internal/membership/PeerAddressRediscovery.java",
                     "contacts.learnFromMember(member, address);",
                     ""),
             new Mutant(
                     "a voter goes although the others are no majority",
                     COME_AND_GO,
-                    "internal/membership/MajorityCheck.java",
+                    "internal/membership/NewVoterQuorumCheck.java",
                     "return change.hasMajority(proven)",
                     "return change.hasMajority(change.voters())"),
             new Mutant(
@@ -366,7 +366,7 @@ final class HarnessBugs {
             new Mutant(
                     "a learner is promoted whatever it has stored",
                     COME_AND_GO,
-                    "internal/membership/MajorityCheck.java",
+                    "internal/membership/NewVoterQuorumCheck.java",
                     "if (!laggingLearners.isEmpty()) {",
                     "if (laggingLearners.size() < 0) {"),
             new Mutant(
@@ -414,7 +414,7 @@ final class HarnessBugs {
             new Mutant(
                     "a backup goes on although its first member hangs",
                     HARM,
-                    "internal/client/OperatorCalls.java",
+                    "internal/client/MemberAdminClient.java",
                     "asked.add(member);",
                     ""),
             new Mutant(
@@ -426,7 +426,7 @@ final class HarnessBugs {
             new Mutant(
                     "a member does not tell that it hangs while it pins its state",
                     HARM,
-                    "internal/state/StatePinPermit.java",
+                    "internal/state/SnapshotCapturePermit.java",
                     "return pinning;",
                     "return false;"),
             new Mutant(
@@ -439,13 +439,13 @@ final class HarnessBugs {
                     "callers of another kind are admitted",
                     WHO,
                     "internal/identity/MemberConnectionAdmission.java",
-                    "ClusterKinds.match(ownKind, clusterKind)",
-                    "ClusterKinds.match(ClusterKinds.NONE, clusterKind)"),
+                    "ClusterKindMatcher.match(ownKind, clusterKind)",
+                    "ClusterKindMatcher.match(ClusterKindMatcher.NONE, clusterKind)"),
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,
                     "internal/identity/CopiedDirectoryDetector.java",
-                    "!StartHistory.mayInclude(starts, last.start)",
+                    "!NodeStartHistory.mayInclude(starts, last.start)",
                     "starts.isEmpty()"),
             new Mutant(
                     "a clone is let in beside its original",

@@ -16,12 +16,12 @@ final class PlacementBugs {
                     "a replica that returns to a host has its old id",
                     "NUMBERS_USED_ONCE",
                     "internal/catalogue/CatalogueTransition.java",
-                    "new ReplicaRow((long) additions << Integer.SIZE | host,",
-                    "new ReplicaRow(assignment == null ? (long) additions << Integer.SIZE | host : host,"),
+                    "new CatalogueReplicaRecord((long) additions << Integer.SIZE | host,",
+                    "new CatalogueReplicaRecord(assignment == null ? (long) additions << Integer.SIZE | host : host,"),
             new Mutant(
                     "moves go on when the hosts are even",
                     "PLACEMENT_SETTLES",
-                    "internal/hosts/planner/HostLoads.java",
+                    "internal/hosts/planner/HostLoadRanking.java",
                     "return difference >= 2 ||",
                     "return difference >= 1 ||"),
             new Mutant(
@@ -33,19 +33,19 @@ final class PlacementBugs {
             new Mutant(
                     "a move ignores the heap of its target",
                     "MOVES_FIT",
-                    "internal/hosts/planner/FreeCapacity.java",
+                    "internal/hosts/planner/HostFreeCapacityCalculator.java",
                     "return fitsHeap(row, host) &&",
                     "return"),
             new Mutant(
                     "a move ignores the disk of its target",
                     "MOVES_FIT",
-                    "internal/hosts/planner/FreeCapacity.java",
+                    "internal/hosts/planner/HostFreeCapacityCalculator.java",
                     " && fitsDisk(row, host);",
                     ";"),
             new Mutant(
                     "a target loads whatever arrives",
                     "HEAPS_KEEP_ROOM",
-                    "internal/hosts/replicas/IncomingReplicaGuard.java",
+                    "internal/hosts/replicas/IncomingReplicaCapacityGuard.java",
                     "if (heap.isFull()) {",
                     "if (heap.isFull() && ended) {"),
             new Mutant(
@@ -69,7 +69,7 @@ final class PlacementBugs {
             new Mutant(
                     "zones do not count",
                     "ZONES_ARE_DISPENSABLE",
-                    "internal/hosts/planner/HostLoads.java",
+                    "internal/hosts/planner/HostLoadRanking.java",
                     "int dispensable = Math.max(1, (replicas - 1) / 2);",
                     "int dispensable = replicas;"),
             new Mutant(
@@ -81,7 +81,7 @@ final class PlacementBugs {
             new Mutant(
                     "a name is free as soon as its group is deleted",
                     "ENDED_GROUPS_ARE_SILENT",
-                    "internal/catalogue/DeletedGroups.java",
+                    "internal/catalogue/DeletedGroupRecords.java",
                     "next.values().removeIf(PendingGroupDeletion::isComplete);",
                     "next.clear();"),
             new Mutant(

@@ -40,7 +40,7 @@ final class StoreBugs {
             bug(
                     "a new leader ends no lease for five seconds",
                     Invariant.LOCKS_BECOME_FREE,
-                    "member/LeaseTimer.java",
+                    "member/LeaseExpiryTracker.java",
                     "Math.min(note.ttlMillis, GRACE_MILLIS)",
                     "GRACE_MILLIS"),
             bug(
@@ -53,12 +53,12 @@ final class StoreBugs {
                     "a writer waits only for writers",
                     Invariant.WRITERS_ARE_ALONE,
                     "lock/LockManager.java",
-                    "new FifoAdmissionRule(writers, all)",
-                    "new FifoAdmissionRule(writers, writers)"),
+                    "new FifoLockGrantPolicy(writers, all)",
+                    "new FifoLockGrantPolicy(writers, writers)"),
             bug(
                     "the first waiter takes a permit when none is left",
                     Invariant.PERMITS_SUFFICE,
-                    "lock/SemaphoreAdmissionRule.java",
+                    "lock/SemaphoreGrantPolicy.java",
                     "long free = permits - countOf(result)",
                     "long free = permits + 1 - countOf(result)"),
             bug(
@@ -76,7 +76,7 @@ final class StoreBugs {
             bug(
                     "a release waits for a leader that was replaced",
                     Invariant.LOCKS_FOLLOW_THE_LEADER,
-                    "lock/LockClaim.java",
+                    "lock/LockQueueEntry.java",
                     "requests.once(new Request.Write(Op.all(",
                     "requests.propose(new Request.Write(Op.all("),
             bug(

@@ -30,7 +30,7 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     public CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit) {
         Input request = new Input.ListParked(
                 after.isEmpty() ? null : WorkId.parse(after), limit, EntityValueCodec.PARKED.checksum());
-        return MergedPage.of(router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED, limit)
+        return MergedShardResultPage.of(router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED, limit)
                 .thenApply(merged -> merged.toPage(row -> RowKeys.workIdOf(row).toString()));
     }
 

@@ -7,7 +7,7 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.Query;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -32,12 +32,12 @@ public final class EntityClient<S> implements Entities<S> {
 
     @Override
     public EntityRef<S> of(String key) {
-        return new Ref(EntityStrings.entityKey(key));
+        return new Ref(EntityStringValidator.entityKey(key));
     }
 
     @Override
     public CompletableFuture<Page<String, S>> list(String after, int limit) {
-        return MergedPage.of(
+        return MergedShardResultPage.of(
                         router,
                         new Input.ListStates(after, limit, schema.states().checksum()),
                         Mode.QUERY,

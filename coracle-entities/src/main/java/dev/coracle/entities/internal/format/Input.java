@@ -28,10 +28,10 @@ public sealed interface Input
     record Call(
             String key, byte[] command, int shape, @Nullable String requestKey) implements Input {
         public Call {
-            EntityStrings.entityKey(key);
+            EntityStringValidator.entityKey(key);
             Objects.requireNonNull(command, "command");
             if (requestKey != null) {
-                EntityStrings.checkKey("requestKey", requestKey, 1);
+                EntityStringValidator.checkKey("requestKey", requestKey, 1);
             }
         }
     }
@@ -39,7 +39,7 @@ public sealed interface Input
     /** A request to run a query on an entity. */
     record Ask(String key, byte[] query, int shape) implements Input {
         public Ask {
-            EntityStrings.entityKey(key);
+            EntityStringValidator.entityKey(key);
             Objects.requireNonNull(query, "query");
         }
     }
@@ -47,29 +47,29 @@ public sealed interface Input
     /** A request for an entity's state. The response is empty if the entity does not exist. */
     record Find(String key, int shape) implements Input {
         public Find {
-            EntityStrings.entityKey(key);
+            EntityStringValidator.entityKey(key);
         }
     }
 
     /** A request for a page of entity states. The response is a {@link Listing}. */
     record ListStates(String after, int limit, int shape) implements Input {
         public ListStates {
-            EntityStrings.checkKey("after", after, 0);
-            EntityStrings.checkLimit(limit);
+            EntityStringValidator.checkKey("after", after, 0);
+            EntityStringValidator.checkLimit(limit);
         }
     }
 
     /** An operator's request to inspect an entity. The response is an {@code EntityReport}. */
     record Inspect(String key, int shape) implements Input {
         public Inspect {
-            EntityStrings.entityKey(key);
+            EntityStringValidator.entityKey(key);
         }
     }
 
     /** A request for a page of parked timers and messages. The response is a {@link Listing} of {@code ParkedWork}. */
     record ListParked(@Nullable WorkId after, int limit, int shape) implements Input {
         public ListParked {
-            EntityStrings.checkLimit(limit);
+            EntityStringValidator.checkLimit(limit);
         }
     }
 

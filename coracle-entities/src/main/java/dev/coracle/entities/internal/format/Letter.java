@@ -29,12 +29,12 @@ public record Letter(
     public static final int MAX_BYTES = Effects.MAX_MESSAGE_BYTES - 2048;
 
     public Letter {
-        EntityStrings.entityKey(to);
-        EntityStrings.entityKey(from);
+        EntityStringValidator.entityKey(to);
+        EntityStringValidator.entityKey(from);
         Objects.requireNonNull(command, "command");
-        EntityStrings.name("fromType", fromType);
+        EntityStringValidator.name("fromType", fromType);
         if (!fromShards.isEmpty()) {
-            EntityStrings.name("fromShards", fromShards);
+            EntityStringValidator.name("fromShards", fromShards);
         }
     }
 

@@ -21,9 +21,9 @@ public record Problem(Kind kind, String code, String text) {
 
     public Problem {
         if (Objects.requireNonNull(kind, "kind") == Kind.REFUSED) {
-            EntityStrings.name("code", code);
+            EntityStringValidator.name("code", code);
         }
-        text = EntityStrings.shortened(text, EntityStrings.MAX_REASON_CHARS);
+        text = EntityStringValidator.shortened(text, EntityStringValidator.MAX_REASON_CHARS);
     }
 
     public static Problem of(Kind kind, String text) {

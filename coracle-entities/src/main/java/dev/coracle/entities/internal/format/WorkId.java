@@ -8,14 +8,14 @@ public record WorkId(String key, long number) {
     private static final Pattern TEXT = Pattern.compile("(\\d{1,18})@(.+)", Pattern.DOTALL);
 
     public WorkId {
-        EntityStrings.entityKey(key);
+        EntityStringValidator.entityKey(key);
     }
 
     public static WorkId parse(String text) {
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
-                    "id: " + EntityStrings.quoted(text) + " must be NUMBER@KEY; take it from the list of parked work");
+                    "id: " + EntityStringValidator.quoted(text) + " must be NUMBER@KEY; take it from the list of parked work");
         }
         return new WorkId(parts.group(2), Long.parseLong(parts.group(1)));
     }

@@ -6,19 +6,19 @@ import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
-import dev.coracle.entities.internal.work.PendingBatch;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -31,8 +31,8 @@ import java.util.function.BiFunction;
 record EntityAdminHandler(
         EntitySchema<?> schema,
         String group,
-        PendingBatch batch,
-        JobQueue jobs,
+        UncommittedBatchState batch,
+        TimerAndMessageQueue jobs,
         EntityHandlerRunner<?> rules,
         PausedCommandClasses paused) {
     private static final int MAX_LISTED = 100;
@@ -71,7 +71,7 @@ record EntityAdminHandler(
     }
 
     private Answer pause(String commandClass, int level) {
-        if (level < RowValues.Parked.PAUSE_LEVEL) {
+        if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
             return Answer.of(Problem.refused(
                     "level-too-low",
                     "pausing needs level 9, because a leader of an earlier release would ignore the pause. Upgrade"
@@ -81,7 +81,7 @@ record EntityAdminHandler(
         if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
             return Answer.of(Problem.refused(
                     "unknown-class",
-                    "commandClass: " + EntityStrings.quoted(commandClass) + " is not a command of " + schema.name()
+                    "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command of " + schema.name()
                             + "; use one of " + known));
         }
         paused.pause(commandClass, Progress.Suspicion.PAUSED_BY_OPERATOR);
@@ -110,16 +110,16 @@ record EntityAdminHandler(
     }
 
     private EntityReport report(String key) {
-        Optional<RowValues.State> state = Optional.ofNullable(batch.rows.get(RowKeys.state(key), RowValues.STATE));
+        Optional<RowValueFormats.State> state = Optional.ofNullable(batch.rows.get(RowKeys.state(key), RowValueFormats.STATE));
         return new EntityReport(
                 key,
                 group,
                 state.map(stored -> print(schema.states(), stored.value(), MAX_STATE_CHARS)),
                 firstOf(
                         RowKeys.timers(
-                                key, state.map(RowValues.State::incarnation).orElse(0L)),
+                                key, state.map(RowValueFormats.State::incarnation).orElse(0L)),
                         (row, value) -> {
-                            RowValues.Timer timer = RowValues.TIMER.decode(value);
+                            RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(value);
                             return new Page.Entry<>(
                                     RowKeys.nameOfTimer(row),
                                     new EntityReport.Timer(
@@ -142,8 +142,8 @@ record EntityAdminHandler(
 
     private ParkedWork describe(byte[] row, byte[] value) {
         TimerOrMessageJob job = jobs.parked(row, value);
-        RowValues.Parked work = Objects.requireNonNull(job.parked());
-        RowValues.Failures failures = work.failures();
+        RowValueFormats.Parked work = Objects.requireNonNull(job.parked());
+        RowValueFormats.Failures failures = work.failures();
         Letter letter = job.letter();
         return new ParkedWork(
                 job.workId().toString(),
@@ -171,11 +171,11 @@ record EntityAdminHandler(
 
     private static String print(EntityValueCodec<?> values, byte[] bytes, int maxChars) {
         try {
-            return EntityStrings.shortened(String.valueOf(values.decode(bytes)), maxChars);
+            return EntityStringValidator.shortened(String.valueOf(values.decode(bytes)), maxChars);
         } catch (Throwable e) {
-            return EntityStrings.shortened(
+            return EntityStringValidator.shortened(
                             "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, maxChars)), maxChars)
-                    + " (" + EntityStrings.describe(e) + ")";
+                    + " (" + EntityStringValidator.describe(e) + ")";
         }
     }
 }

@@ -3,14 +3,14 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
-import dev.coracle.entities.internal.work.PendingBatch;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Duration;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs the clients' calls for one batch. A command with an idempotency key runs at most once. */
 final class EntityCallRunner {
     private final DecidingStateMachine.Turn<Input, Answer> turn;
-    private final PendingBatch batch;
+    private final UncommittedBatchState batch;
     private final EntityHandlerRunner<?> rules;
     private final EntityAdminHandler admin;
     private final Duration keyTime;
@@ -33,7 +33,7 @@ final class EntityCallRunner {
 
     EntityCallRunner(
             DecidingStateMachine.Turn<Input, Answer> turn,
-            PendingBatch batch,
+            UncommittedBatchState batch,
             EntityHandlerRunner<?> rules,
             EntityAdminHandler admin,
             Duration keyTime) {
@@ -76,20 +76,20 @@ final class EntityCallRunner {
         }
         byte[] row = RowKeys.with(RowKeys.of(RowKeys.KEPT, call.key()), requestKey);
         long fingerprint = fingerprint(call.command());
-        RowValues.Kept kept = batch.rows.get(row, RowValues.KEPT);
+        RowValueFormats.Kept kept = batch.rows.get(row, RowValueFormats.KEPT);
         if (kept != null) {
             Problem refusal = kept.fingerprint() == fingerprint
                     ? kept.refusal()
                     : Problem.refused(
                             Refusal.KEY_REUSED,
-                            "request key: " + EntityStrings.quoted(requestKey)
+                            "request key: " + EntityStringValidator.quoted(requestKey)
                                     + " was already used by another command; give each command a key of its own");
             return refusal == null ? rules.repeat(call, kept.result()) : Answer.of(refusal);
         }
         Answer answer = run(call);
         if (answer != null && (answer.problem() == null || answer.problem().isRefusal())) {
             batch.rows.put(
-                    row, RowValues.KEPT.encode(new RowValues.Kept(fingerprint, answer.value(), answer.problem())));
+                    row, RowValueFormats.KEPT.encode(new RowValueFormats.Kept(fingerprint, answer.value(), answer.problem())));
             batch.chores.expireAfter(keyTime, row);
         }
         return answer;
@@ -107,7 +107,7 @@ final class EntityCallRunner {
                         turn::requiredApplicationVersion),
                 draft);
         if (answer.problem() == null) {
-            if (!EffectCapacity.exists(draft.outgoing(), false, turn)) {
+            if (!OutboxCapacityChecker.exists(draft.outgoing(), false, turn)) {
                 return null;
             }
             draft.commit();

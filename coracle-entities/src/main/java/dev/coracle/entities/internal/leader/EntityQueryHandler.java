@@ -5,7 +5,7 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
@@ -17,7 +17,7 @@ public record EntityQueryHandler(EntityValueCodec<?> states, EntityHandlerRunner
             return rules.run(ask, applied);
         }
         if (request instanceof Input.Find find) {
-            RowValues.State state = applied.get(RowKeys.state(find.key()), RowValues.STATE);
+            RowValueFormats.State state = applied.get(RowKeys.state(find.key()), RowValueFormats.STATE);
             return state == null ? Answer.EMPTY : states.answer(state.value(), find.shape());
         }
         if (request instanceof Input.ListStates list) {
@@ -27,7 +27,7 @@ public record EntityQueryHandler(EntityValueCodec<?> states, EntityHandlerRunner
                     false,
                     list.limit(),
                     Listing.FULL_BYTES,
-                    (row, value) -> RowValues.STATE.decode(value).value());
+                    (row, value) -> RowValueFormats.STATE.decode(value).value());
             return states.answer(Listing.CODEC.encode(found), list.shape());
         }
         return misdirected(request);

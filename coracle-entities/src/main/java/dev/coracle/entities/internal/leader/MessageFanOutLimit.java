@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.work.OutgoingEffects;
-import dev.coracle.entities.internal.work.PendingBatch;
+import dev.coracle.entities.internal.work.OutgoingEventsAndMessages;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
 
 /**
  * Limits chains of messages in which handling one message sends several more. Backpressure cannot stop such a chain,
@@ -27,7 +27,7 @@ final class MessageFanOutLimit {
      * Records in each outgoing message how often its chain of messages has doubled in size. Returns false if the chain
      * has grown too much, and too many messages are waiting in this shard.
      */
-    static boolean maybeExtend(TimerOrMessageJob job, OutgoingEffects effects, PendingBatch batch) {
+    static boolean maybeExtend(TimerOrMessageJob job, OutgoingEventsAndMessages effects, UncommittedBatchState batch) {
         Letter cause = job.letter();
         int count = effects.messageCount();
         if (cause == null || count == 0) {

@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.internal.format.Progress.Suspicion;
-import dev.coracle.entities.internal.work.PendingBatch;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -15,9 +15,9 @@ final class PausedCommandClasses {
     /** The classes that are paused in this shard, or automatically in another shard on this host. */
     final Set<String> names;
 
-    private final PendingBatch batch;
+    private final UncommittedBatchState batch;
 
-    PausedCommandClasses(PendingBatch batch, Set<String> pausedElsewhere) {
+    PausedCommandClasses(UncommittedBatchState batch, Set<String> pausedElsewhere) {
         this.batch = batch;
         batch.suspicions.removeIf(suspicion -> !suspicion.isPause());
         names = new TreeSet<>(pausedElsewhere);

@@ -63,7 +63,7 @@ public final class PoisonJobCoordinator {
                     .map(Progress.Suspicion::commandClass)
                     .toList();
             pausedByGroup.compute(group, (key, before) -> paused.isEmpty() ? null : paused);
-            if (progress.retries().timeMillis() != JobQueue.SUSPECT_MILLIS) {
+            if (progress.retries().timeMillis() != TimerAndMessageQueue.SUSPECT_MILLIS) {
                 markedSince.compute(
                         group,
                         (key, before) ->

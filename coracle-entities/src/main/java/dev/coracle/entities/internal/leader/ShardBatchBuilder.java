@@ -4,12 +4,12 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.work.PendingBatch;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,8 +38,8 @@ public final class ShardBatchBuilder {
     private final EntityHandlerRunner<?> rules;
     private final RowSource applied;
     private final PoisonJobCoordinator neighbours;
-    private @Nullable CrashSuspectTracker suspects;
-    private SkippedJobPositions positions = new SkippedJobPositions();
+    private @Nullable PoisonJobSuspectTracker suspects;
+    private JobQueueScanCursors positions = new JobQueueScanCursors();
 
     /** A counter that rotates which kind of work goes first, so that one kind cannot fill every batch. */
     private int turns;
@@ -59,8 +59,8 @@ public final class ShardBatchBuilder {
 
     /** Returns the next batch, or an empty optional if there is nothing to do. */
     public Optional<Input> next(ShardMetadata head, DecidingStateMachine.Turn<Input, Answer> turn) {
-        PendingBatch batch = new PendingBatch(applied, head, turn.now().toEpochMilli());
-        JobQueue queue = new JobQueue(batch);
+        UncommittedBatchState batch = new UncommittedBatchState(applied, head, turn.now().toEpochMilli());
+        TimerAndMessageQueue queue = new TimerAndMessageQueue(batch);
         PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group));
         EntityCallRunner calls = new EntityCallRunner(
                 turn,
@@ -72,18 +72,18 @@ public final class ShardBatchBuilder {
         long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
         if (!turn.isHeld()) {
             if (suspects == null || suspects.term != turn.term()) {
-                suspects = new CrashSuspectTracker(turn.term(), head, batch.nowMillis);
-                positions = new SkippedJobPositions();
+                suspects = new PoisonJobSuspectTracker(turn.term(), head, batch.nowMillis);
+                positions = new JobQueueScanCursors();
             }
             positions.restore(queue, head.basis(), paused.names, turn);
-            JobRunner jobs = new JobRunner(turn, batch, queue, rules, suspects, paused, positions.isOutage);
+            TimerAndMessageRunner jobs = new TimerAndMessageRunner(turn, batch, queue, rules, suspects, paused, positions.isOutage);
             if (jobs.resolveMark()) {
                 sources.clear();
             } else if (!addJobs(jobs, sources)) {
                 wakeMillis = batch.nowMillis + HOLD_MILLIS;
             }
         } else {
-            positions = new SkippedJobPositions();
+            positions = new JobQueueScanCursors();
             // This leader will not run the timer or message that its crash marker names. Remove the marker, or the next
             // leader would suspect that item of a crash.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
@@ -102,7 +102,7 @@ public final class ShardBatchBuilder {
             return Optional.of(batch.toBatch());
         }
         wakeMillis = Math.min(wakeMillis, batch.nextDueMillis());
-        if (wakeMillis < RowValues.Parked.PAUSED_MILLIS) {
+        if (wakeMillis < RowValueFormats.Parked.PAUSED_MILLIS) {
             turn.wakeAt(Instant.ofEpochMilli(wakeMillis));
         }
         return Optional.empty();
@@ -113,8 +113,8 @@ public final class ShardBatchBuilder {
      * sets the crash marker for it instead, so that it runs alone in the next batch. Returns false if all timers and
      * messages must wait.
      */
-    private boolean addJobs(JobRunner jobs, List<BooleanSupplier> sources) {
-        CrashSuspectTracker term = jobs.suspects();
+    private boolean addJobs(TimerAndMessageRunner jobs, List<BooleanSupplier> sources) {
+        PoisonJobSuspectTracker term = jobs.suspects();
         long nowMillis = jobs.batch().nowMillis;
         if (term.holdsAllJobs(jobs.turn())) {
             return false;

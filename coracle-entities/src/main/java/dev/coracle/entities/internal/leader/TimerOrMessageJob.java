@@ -3,9 +3,9 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.WorkId;
-import dev.coracle.entities.internal.schema.RequestTypes;
+import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +25,7 @@ record TimerOrMessageJob(
         byte[] command,
         @Nullable Letter letter,
         byte @Nullable [] timerRow,
-        RowValues.@Nullable Parked parked) {
+        RowValueFormats.@Nullable Parked parked) {
     /** The queues of pending timers and messages. A batch takes items from them in rotation. */
     enum Lane {
         LINES,
@@ -41,7 +41,7 @@ record TimerOrMessageJob(
 
     Lane lane() {
         if (parked != null) {
-            return parked.retryMillis() >= RowValues.Parked.PAUSED_MILLIS ? Lane.PAUSED : Lane.RETRIES;
+            return parked.retryMillis() >= RowValueFormats.Parked.PAUSED_MILLIS ? Lane.PAUSED : Lane.RETRIES;
         }
         return letter == null ? Lane.TIMERS : row[0] == RowKeys.INBOX ? Lane.INBOX : Lane.LINES;
     }
@@ -56,7 +56,7 @@ record TimerOrMessageJob(
     }
 
     String commandClass() {
-        return RequestTypes.classOf(command);
+        return EntityRequestTypeRegistry.classOf(command);
     }
 
     /** Returns true if an operator has requested this attempt. */

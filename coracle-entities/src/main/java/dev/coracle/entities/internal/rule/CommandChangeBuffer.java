@@ -2,10 +2,10 @@ package dev.coracle.entities.internal.rule;
 
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Problem;
-import dev.coracle.entities.internal.format.RowValues;
-import dev.coracle.entities.internal.rows.RowOverlay;
-import dev.coracle.entities.internal.work.OutgoingEffects;
-import dev.coracle.entities.internal.work.PendingBatch;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
+import dev.coracle.entities.internal.work.OutgoingEventsAndMessages;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,16 +20,16 @@ public final class CommandChangeBuffer {
     private static final int STEP_OVERHEAD_BYTES = 160;
 
     final HandlerExecutionScope scope;
-    final RowOverlay rows;
-    final PendingBatch batch;
-    private final OutgoingEffects outgoing = new OutgoingEffects();
+    final UncommittedRowOverlay rows;
+    final UncommittedBatchState batch;
+    private final OutgoingEventsAndMessages outgoing = new OutgoingEventsAndMessages();
     private final List<Runnable> steps = new ArrayList<>();
     private long otherBytes;
 
-    public CommandChangeBuffer(PendingBatch batch) {
+    public CommandChangeBuffer(UncommittedBatchState batch) {
         this.batch = batch;
         scope = new HandlerExecutionScope(batch.rows);
-        rows = new RowOverlay(scope);
+        rows = new UncommittedRowOverlay(scope);
     }
 
     void add(Batch.Write write) {
@@ -51,7 +51,7 @@ public final class CommandChangeBuffer {
         addStep(
                 row,
                 command.length,
-                () -> batch.timers.put(row, new RowValues.Timer(timeMillis, batch.nextId(), command)));
+                () -> batch.timers.put(row, new RowValueFormats.Timer(timeMillis, batch.nextId(), command)));
     }
 
     void cancel(byte[] row) {
@@ -80,7 +80,7 @@ public final class CommandChangeBuffer {
         }
     }
 
-    public OutgoingEffects outgoing() {
+    public OutgoingEventsAndMessages outgoing() {
         return outgoing;
     }
 

@@ -6,7 +6,7 @@ import dev.coracle.entities.Query;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
@@ -141,7 +141,7 @@ public final class EntityHandlerRunner<S> {
         }
         if (thrown != null) {
             log(key, thrown);
-            return Answer.of(Problem.of(Problem.Kind.THREW, "the rule threw " + EntityStrings.describe(thrown)));
+            return Answer.of(Problem.of(Problem.Kind.THREW, "the rule threw " + EntityStringValidator.describe(thrown)));
         }
         return answer;
     }
@@ -152,10 +152,10 @@ public final class EntityHandlerRunner<S> {
      */
     private void log(String key, Throwable thrown) {
         if (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled()) {
-            String text = "a rule of \"" + group + "\" threw for " + EntityStrings.quoted(key)
+            String text = "a rule of \"" + group + "\" threw for " + EntityStringValidator.quoted(key)
                     + ", and has changed nothing (" + failures + " since the start)";
             try {
-                LOG.warn(text, EntityStrings.loggable(thrown, 8));
+                LOG.warn(text, EntityStringValidator.loggable(thrown, 8));
             } catch (Throwable unprintable) {
                 LOG.warn("{}: {}", text, thrown.getClass().getName());
             }

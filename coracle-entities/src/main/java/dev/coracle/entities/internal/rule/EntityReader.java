@@ -3,9 +3,9 @@ package dev.coracle.entities.internal.rule;
 import dev.coracle.entities.EntityView;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.TableSchema;
@@ -20,7 +20,7 @@ class EntityReader<S> implements EntityView<S> {
     private final String key;
 
     private boolean loaded;
-    private RowValues.@Nullable State stored;
+    private RowValueFormats.@Nullable State stored;
 
     EntityReader(EntitySchema<S> schema, String key, HandlerExecutionScope scope, RowSource rows) {
         this.schema = schema;
@@ -38,7 +38,7 @@ class EntityReader<S> implements EntityView<S> {
     public final boolean exists() {
         scope.requireInside();
         if (!loaded) {
-            setStored(rows.get(RowKeys.state(key), RowValues.STATE));
+            setStored(rows.get(RowKeys.state(key), RowValueFormats.STATE));
         }
         return stored != null;
     }
@@ -50,27 +50,27 @@ class EntityReader<S> implements EntityView<S> {
 
     @Override
     public <K, V> Table.View<K, V> table(Table<K, V> table) {
-        return new TableRange<>(place(table));
+        return new EntityTableRangeView<>(place(table));
     }
 
-    final <K, V> TableRange.Place<K, V> place(Table<K, V> table) {
+    final <K, V> EntityTableRangeView.Place<K, V> place(Table<K, V> table) {
         TableSchema<K, V> listed = schema.listed(table);
         long incarnation = existing().incarnation();
-        return new TableRange.Place<>(listed, RowKeys.table(key, incarnation, table.name()), key, rows, scope, () -> {
+        return new EntityTableRangeView.Place<>(listed, RowKeys.table(key, incarnation, table.name()), key, rows, scope, () -> {
             if (existing().incarnation() != incarnation) {
                 throw new IllegalStateException("the entity was deleted since this table was opened; call table again");
             }
         });
     }
 
-    final RowValues.State existing() {
+    final RowValueFormats.State existing() {
         if (!exists()) {
-            throw new Refusal(Refusal.NOT_FOUND, EntityStrings.quoted(key) + " does not exist in " + schema.name());
+            throw new Refusal(Refusal.NOT_FOUND, EntityStringValidator.quoted(key) + " does not exist in " + schema.name());
         }
         return Objects.requireNonNull(stored);
     }
 
-    final void setStored(RowValues.@Nullable State value) {
+    final void setStored(RowValueFormats.@Nullable State value) {
         stored = value;
         loaded = true;
     }

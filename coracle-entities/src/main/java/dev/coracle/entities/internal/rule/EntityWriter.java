@@ -7,11 +7,11 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.time.Instant;
@@ -38,7 +38,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public void create(S state) {
         if (exists()) {
-            throw new Refusal(Refusal.EXISTS, EntityStrings.quoted(key()) + " exists already in " + schema.name());
+            throw new Refusal(Refusal.EXISTS, EntityStringValidator.quoted(key()) + " exists already in " + schema.name());
         }
         set(state);
     }
@@ -46,8 +46,8 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public void set(S state) {
         byte[] value = schema.states().encodeReadable(Objects.requireNonNull(state, "state"));
-        RowValues.State next = new RowValues.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
-        draft.add(new Batch.Write(RowKeys.state(key()), RowValues.STATE.encode(next)));
+        RowValueFormats.State next = new RowValueFormats.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
+        draft.add(new Batch.Write(RowKeys.state(key()), RowValueFormats.STATE.encode(next)));
         setStored(next);
     }
 
@@ -62,7 +62,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
 
     @Override
     public <K, V> Table.Rows<K, V> table(Table<K, V> table) {
-        return new TableRange.Writable<>(place(table), draft::add);
+        return new EntityTableRangeView.Writable<>(place(table), draft::add);
     }
 
     @Override
@@ -102,7 +102,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     }
 
     private byte[] timerRow(String name) {
-        EntityStrings.checkKey("the name of a timer", name, 1);
+        EntityStringValidator.checkKey("the name of a timer", name, 1);
         return RowKeys.with(RowKeys.timers(key(), existing().incarnation()), name);
     }
 

@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.rule;
 
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
@@ -71,7 +71,7 @@ public final class HandlerExecutionScope implements RowSource {
         } catch (IllegalArgumentException e) {
             throw fail(
                     Problem.Kind.UNDECODABLE,
-                    "the leader cannot decode the " + values.role() + " for " + EntityStrings.quoted(entity)
+                    "the leader cannot decode the " + values.role() + " for " + EntityStringValidator.quoted(entity)
                             + ". Nothing is changed; try again when all hosts run a version that can: "
                             + e.getMessage());
         }

@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,17 +13,17 @@ public record EntitySchema<S>(
         String name,
         Class<S> stateClass,
         EntityValueCodec<S> states,
-        RequestTypes requests,
+        EntityRequestTypeRegistry requests,
         List<TableSchema<?, ?>> listedTables,
         int replicaCount,
         Duration keyTime)
         implements EntityType<S> {
     public static <S> EntitySchema<S> of(String name, Class<S> state, Class<?> requests) {
         return new EntitySchema<>(
-                EntityStrings.name("name", name),
+                EntityStringValidator.name("name", name),
                 state,
                 new EntityValueCodec<>("state", state),
-                new RequestTypes(requests, state),
+                new EntityRequestTypeRegistry(requests, state),
                 List.of(),
                 3,
                 Duration.ofDays(1));

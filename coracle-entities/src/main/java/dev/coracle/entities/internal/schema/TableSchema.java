@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.Table;
-import dev.coracle.entities.internal.format.EntityStrings;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ public final class TableSchema<K, V> implements Table<K, V> {
     private final EntityValueCodec<V> values;
 
     public TableSchema(String name, Class<K> keyClass, Class<V> valueClass) {
-        this.name = EntityStrings.name("table", name);
+        this.name = EntityStringValidator.name("table", name);
         if (!keyClass.equals(Long.class) && !keyClass.equals(String.class)) {
             throw new IllegalArgumentException(
                     "keys: " + keyClass.getTypeName() + " of the table \"" + name + "\" must be Long or String");
@@ -41,7 +41,7 @@ public final class TableSchema<K, V> implements Table<K, V> {
         if (key instanceof Long number) {
             return RowKeys.with(prefix, number);
         }
-        EntityStrings.checkKey("the key of a row", (String) key, 0);
+        EntityStringValidator.checkKey("the key of a row", (String) key, 0);
         return RowKeys.with(prefix, (String) key);
     }
 

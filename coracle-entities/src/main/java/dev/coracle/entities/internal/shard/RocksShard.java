@@ -20,7 +20,7 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 /** An entity shard that stores its rows in RocksDB. */
 final class RocksShard extends RocksDbStateMachine<Input, Answer> implements ShardStateMachine {
     private final ShardState state;
-    private final RangeScanner scanner = new RangeScanner();
+    private final RocksRangeScanner scanner = new RocksRangeScanner();
 
     RocksShard(EntitySchema<?> schema, String group, PoisonJobCoordinator neighbours) {
         state = new ShardState(schema, group, new DiskRows(), neighbours);
@@ -73,7 +73,7 @@ final class RocksShard extends RocksDbStateMachine<Input, Answer> implements Sha
         public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
             synchronized (RocksShard.this) {
                 try {
-                    for (RangeScanner.Range empty : scanner.scan(db(), from, end, descending, visitor)) {
+                    for (RocksRangeScanner.Range empty : scanner.scan(db(), from, end, descending, visitor)) {
                         RocksShard.this.write(batch -> batch.deleteRange(empty.from(), empty.end()));
                     }
                 } catch (RocksDBException e) {

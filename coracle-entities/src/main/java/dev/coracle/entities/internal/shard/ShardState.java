@@ -10,7 +10,7 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
+import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.leader.EntityQueryHandler;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
@@ -68,7 +68,7 @@ public final class ShardState {
         long index = effects.entry().index();
         Check.that(index > Math.max(head.basis(), head.receivedIndex()), "entry %d is not newer than the rows", index);
         if (input instanceof Letter letter) {
-            byte[] value = RowValues.LETTER.encode(letter);
+            byte[] value = RowValueFormats.LETTER.encode(letter);
             write(
                     List.of(new Batch.Write(RowKeys.inbox(index), value)),
                     new ShardMetadata(

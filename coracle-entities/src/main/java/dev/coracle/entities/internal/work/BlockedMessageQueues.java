@@ -3,8 +3,8 @@ package dev.coracle.entities.internal.work;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.RowValues;
-import dev.coracle.entities.internal.rows.RowOverlay;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -18,15 +18,15 @@ public final class BlockedMessageQueues {
     /** The due time of an unblocked queue, which makes it due regardless of the clock. */
     private static final long ALWAYS = Long.MIN_VALUE;
 
-    private static final RowValues.Line EMPTY = new RowValues.Line(0, 0, 0);
+    private static final RowValueFormats.Line EMPTY = new RowValueFormats.Line(0, 0, 0);
 
-    private final RowOverlay rows;
+    private final UncommittedRowOverlay rows;
     private final DueTimeIndex ready;
     private final ShardMessageInbox inbox;
     private final LongSupplier ids;
     long count;
 
-    BlockedMessageQueues(RowOverlay rows, DueTimeIndex ready, ShardMessageInbox inbox, LongSupplier ids, long count) {
+    BlockedMessageQueues(UncommittedRowOverlay rows, DueTimeIndex ready, ShardMessageInbox inbox, LongSupplier ids, long count) {
         this.rows = rows;
         this.ready = ready;
         this.inbox = inbox;
@@ -39,19 +39,19 @@ public final class BlockedMessageQueues {
     }
 
     public long length(String entity) {
-        RowValues.Line line = of(entity);
+        RowValueFormats.Line line = of(entity);
         return line.end() - line.first();
     }
 
     public void append(Letter letter) {
-        RowValues.Line line = of(letter.to());
-        byte[] value = RowValues.LETTER.encode(letter);
+        RowValueFormats.Line line = of(letter.to());
+        byte[] value = RowValueFormats.LETTER.encode(letter);
         rows.put(RowKeys.of(RowKeys.WAITING, letter.to(), line.end()), value);
         if (line.end() - line.first() >= Progress.LINE_PREFIX) {
             inbox.takenBytes -= value.length;
         }
         count++;
-        set(letter.to(), new RowValues.Line(line.first(), line.end() + 1, line.readyId()));
+        set(letter.to(), new RowValueFormats.Line(line.first(), line.end() + 1, line.readyId()));
     }
 
     /** Returns the row key of the first message in a queue that is no longer blocked, or null if there is none. */
@@ -65,7 +65,7 @@ public final class BlockedMessageQueues {
     }
 
     public void removeFirst(String entity) {
-        RowValues.Line line = of(entity);
+        RowValueFormats.Line line = of(entity);
         rows.delete(RowKeys.of(RowKeys.WAITING, entity, line.first()));
         count--;
         if (line.end() - line.first() > Progress.LINE_PREFIX) {
@@ -74,7 +74,7 @@ public final class BlockedMessageQueues {
                     .length;
         }
         if (line.first() + 1 < line.end()) {
-            set(entity, new RowValues.Line(line.first() + 1, line.end(), line.readyId()));
+            set(entity, new RowValueFormats.Line(line.first() + 1, line.end(), line.readyId()));
         } else {
             ready.remove(ALWAYS, line.readyId());
             rows.delete(RowKeys.of(RowKeys.LINE, entity));
@@ -82,30 +82,30 @@ public final class BlockedMessageQueues {
     }
 
     void block(String entity) {
-        RowValues.Line line = of(entity);
+        RowValueFormats.Line line = of(entity);
         if (line.readyId() != 0) {
             ready.remove(ALWAYS, line.readyId());
         }
-        set(entity, new RowValues.Line(line.first(), line.end(), 0));
+        set(entity, new RowValueFormats.Line(line.first(), line.end(), 0));
     }
 
     void unblock(String entity) {
-        RowValues.Line line = of(entity);
+        RowValueFormats.Line line = of(entity);
         byte[] row = RowKeys.of(RowKeys.LINE, entity);
         if (line.first() == line.end()) {
             rows.delete(row);
         } else {
             long id = ids.getAsLong();
             ready.add(ALWAYS, id, row);
-            set(entity, new RowValues.Line(line.first(), line.end(), id));
+            set(entity, new RowValueFormats.Line(line.first(), line.end(), id));
         }
     }
 
-    private RowValues.Line of(String entity) {
-        return Objects.requireNonNullElse(rows.get(RowKeys.of(RowKeys.LINE, entity), RowValues.LINE), EMPTY);
+    private RowValueFormats.Line of(String entity) {
+        return Objects.requireNonNullElse(rows.get(RowKeys.of(RowKeys.LINE, entity), RowValueFormats.LINE), EMPTY);
     }
 
-    private void set(String entity, RowValues.Line line) {
-        rows.put(RowKeys.of(RowKeys.LINE, entity), RowValues.LINE.encode(line));
+    private void set(String entity, RowValueFormats.Line line) {
+        rows.put(RowKeys.of(RowKeys.LINE, entity), RowValueFormats.LINE.encode(line));
     }
 }

@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.rows.RowOverlay;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +35,7 @@ public final class DueTimeIndex {
     }
 
     private final byte kind;
-    private final RowOverlay rows;
+    private final UncommittedRowOverlay rows;
     private final long nowMillis;
 
     /**
@@ -48,7 +48,7 @@ public final class DueTimeIndex {
     private Progress.Cursor firstAdded = Progress.Cursor.END;
     private Progress.Cursor firstSkipped = Progress.Cursor.END;
 
-    DueTimeIndex(byte kind, Progress.Cursor cursor, RowOverlay rows, long nowMillis) {
+    DueTimeIndex(byte kind, Progress.Cursor cursor, UncommittedRowOverlay rows, long nowMillis) {
         this.kind = kind;
         this.rows = rows;
         this.nowMillis = nowMillis;

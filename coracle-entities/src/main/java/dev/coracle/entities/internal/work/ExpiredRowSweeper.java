@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.work;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.rows.RowOverlay;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 
@@ -11,15 +11,15 @@ import java.util.function.LongSupplier;
 public final class ExpiredRowSweeper {
     private static final int ROWS_PER_SWEEP = 256;
 
-    private final RowOverlay rows;
+    private final UncommittedRowOverlay rows;
     private final DueTimeIndex index;
-    private final TimerRows timers;
+    private final EntityTimerStore timers;
     private final LongSupplier ids;
     private final long nowMillis;
     long keys;
 
     ExpiredRowSweeper(
-            RowOverlay rows, DueTimeIndex index, TimerRows timers, LongSupplier ids, long nowMillis, long keys) {
+            UncommittedRowOverlay rows, DueTimeIndex index, EntityTimerStore timers, LongSupplier ids, long nowMillis, long keys) {
         this.rows = rows;
         this.index = index;
         this.timers = timers;

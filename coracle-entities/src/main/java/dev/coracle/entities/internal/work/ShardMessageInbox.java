@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.work;
 import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardMetadata;
-import dev.coracle.entities.internal.rows.RowOverlay;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import dev.coracle.raft.Check;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 public final class ShardMessageInbox {
     private static final int PAGE = 64;
 
-    private final RowOverlay rows;
+    private final UncommittedRowOverlay rows;
     private final long receivedIndex;
     private final Deque<Listing.Item> page = new ArrayDeque<>();
     long takenIndex;
     long takenBytes;
     long taken;
 
-    ShardMessageInbox(ShardMetadata head, RowOverlay rows) {
+    ShardMessageInbox(ShardMetadata head, UncommittedRowOverlay rows) {
         this.rows = rows;
         receivedIndex = head.receivedIndex();
         takenIndex = head.progress().takenIndex();

@@ -14,12 +14,12 @@ import dev.coracle.store.internal.client.RemoteStoreConnection;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.member.ChangeFeed;
+import dev.coracle.store.internal.member.LocalWatchEventFeed;
 import dev.coracle.store.internal.member.HostedStoreConnection;
-import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.StoreStateMachine;
 import dev.coracle.store.internal.model.LeaseState;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  */
 public final class Backend {
     private final Raft<?, ?, ?> raft;
-    private final StoreMember member;
+    private final RunningStoreMember member;
     private final StoreStateMachine machine;
     private final StoreRequestSender requests;
     private final Executor readers;
@@ -63,7 +63,7 @@ public final class Backend {
             raft = member.member().orElseThrow();
             ended = CompletableFuture.anyOf(raft.stopped(), hosted.closed());
         } else {
-            member = (StoreMember) own.cluster();
+            member = (RunningStoreMember) own.cluster();
             raft = member.member().orElseThrow();
             ended = raft.stopped();
         }
@@ -85,7 +85,7 @@ public final class Backend {
         return requests;
     }
 
-    public ChangeFeed feed() {
+    public LocalWatchEventFeed feed() {
         return machine.feed();
     }
 
@@ -103,8 +103,8 @@ public final class Backend {
     }
 
     /** Returns the header-only response for a completed command. */
-    public Response done(Reply reply) {
-        return header(((Reply.Done) reply).revision()).with(Body.EMPTY);
+    public Response done(StoreResponse reply) {
+        return header(((StoreResponse.Done) reply).revision()).with(Body.EMPTY);
     }
 
     /** Returns the state that this member has applied so far, even while the store is starting. */
@@ -127,7 +127,7 @@ public final class Backend {
                 : requests.ask(new Request.Status()).thenApply(unused -> machine.state());
     }
 
-    /** Checks whether this member's state lags behind the cluster; see {@link StoreMember#isBehind}. */
+    /** Checks whether this member's state lags behind the cluster; see {@link RunningStoreMember#isBehind}. */
     public boolean isBehind() {
         return member.isBehind();
     }
@@ -145,7 +145,7 @@ public final class Backend {
      * Proposes a command without a client session. If the leader hangs, the command fails at the request timeout, as in
      * etcd.
      */
-    public CompletableFuture<Reply> propose(Request.Command command) {
+    public CompletableFuture<StoreResponse> propose(Request.Command command) {
         return requests.propose(command, requests.timeout());
     }
 
@@ -153,7 +153,7 @@ public final class Backend {
      * Proposes a command in a client session, so that it is retried across leader changes and applied only once. Use
      * this method only for commands with small results.
      */
-    public CompletableFuture<Reply> once(Request.Command command) {
+    public CompletableFuture<StoreResponse> once(Request.Command command) {
         return requests.once(command, requests.timeout());
     }
 
@@ -161,7 +161,7 @@ public final class Backend {
      * Renews a lease, and retries if the leader changes. A renewal is idempotent, so it needs no client session. It
      * does not count toward the limit on pending requests.
      */
-    public CompletableFuture<Reply> renew(long id) {
+    public CompletableFuture<StoreResponse> renew(long id) {
         return requests.repeat(new Request.Renew(id), requests.timeout());
     }
 
@@ -170,7 +170,7 @@ public final class Backend {
      */
     public CompletableFuture<Result.Txn> runOnce(Op.Txn txn) {
         return repeat(() -> once(new Request.Write(txn)), Backend::isOverload, deadlineNanos())
-                .thenApply(reply -> ((Reply.Ran) reply).result());
+                .thenApply(reply -> ((StoreResponse.Ran) reply).result());
     }
 
     private static boolean isOverload(Throwable failure) {

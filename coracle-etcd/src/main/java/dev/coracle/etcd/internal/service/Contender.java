@@ -12,8 +12,8 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.model.KeyNames;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import io.grpc.Status;
@@ -121,7 +121,7 @@ final class Contender {
         return request.lease() != 0
                 ? CompletableFuture.completedFuture(request.lease())
                 : backend.once(new Request.Grant(0, DEFAULT_TTL_MILLIS))
-                        .thenApply(reply -> ((Reply.OfLease) reply).lease().id());
+                        .thenApply(reply -> ((StoreResponse.OfLease) reply).lease().id());
     }
 
     private CompletableFuture<Enqueued> enqueue(long lease) {
@@ -257,7 +257,7 @@ final class Contender {
      * because clients mostly abandon calls at times when the cluster cannot process writes.
      */
     private void withdraw(Enqueued own) {
-        CompletableFuture<Reply> removed =
+        CompletableFuture<StoreResponse> removed =
                 writes.run(request.name(), () -> backend.once(new Request.Write(removal(own))));
         StoreRequestSender requests = backend.requests();
         requests.scheduler()
@@ -267,7 +267,7 @@ final class Contender {
                             if (failure != null && !requests.maybeRetry(failure, () -> withdraw(own))) {
                                 LOG.warn(
                                         "the key {} of a canceled wait may stay until its lease ends: {}",
-                                        KeyNames.quote(own.place().key()),
+                                        StructureKeyNaming.quote(own.place().key()),
                                         StoreFailures.cause(failure).getMessage());
                             }
                         },

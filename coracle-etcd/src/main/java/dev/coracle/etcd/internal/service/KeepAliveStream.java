@@ -8,7 +8,7 @@ import dev.coracle.etcd.internal.wire.Parser;
 import dev.coracle.etcd.internal.wire.Parsers;
 import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -59,14 +59,14 @@ final class KeepAliveStream implements StreamHandler {
         proceed();
     }
 
-    private CompletableFuture<Reply> renew(long id) {
+    private CompletableFuture<StoreResponse> renew(long id) {
         return call.isOpen()
                 ? backend.renew(id)
                 : CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
     }
 
-    private Response renewed(Reply reply) {
-        Reply.OfLease renewed = (Reply.OfLease) reply;
+    private Response renewed(StoreResponse reply) {
+        StoreResponse.OfLease renewed = (StoreResponse.OfLease) reply;
         // Report at least one second. Leases granted through the Java API may be shorter, and 0 would mean that the
         // lease has expired.
         long ttlSeconds = Math.max(1, renewed.lease().ttl().toSeconds());

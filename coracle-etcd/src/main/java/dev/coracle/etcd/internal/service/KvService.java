@@ -11,7 +11,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.ReadEvaluator;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
 import dev.coracle.store.internal.model.StoreState;
@@ -64,7 +64,7 @@ public final class KvService {
         if (StoreRequestValidator.mayWrite(txn)) {
             Request.Write write = new Request.Write(txn);
             return (mayReturnMany(txn) ? backend.propose(write) : backend.once(write))
-                    .thenApplyAsync(reply -> responder.apply(((Reply.Ran) reply).result()), call);
+                    .thenApplyAsync(reply -> responder.apply(((StoreResponse.Ran) reply).result()), call);
         }
         Wire.check(new Request.Read(txn));
         call.allowRepetition();

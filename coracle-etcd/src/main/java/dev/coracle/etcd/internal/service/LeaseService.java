@@ -8,7 +8,7 @@ import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreFailures;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class LeaseService {
         // large.
         long ttlMillis = TimeUnit.SECONDS.toMillis(Math.max(MIN_TTL_SECONDS, request.ttlSeconds()));
         return backend.once(new Request.Grant(request.id(), ttlMillis)).thenApply(reply -> {
-            Reply.OfLease granted = (Reply.OfLease) reply;
+            StoreResponse.OfLease granted = (StoreResponse.OfLease) reply;
             return backend.header(granted.revision())
                     .with(Responses.lease(
                             granted.lease().id(), granted.lease().ttl().toSeconds()));
@@ -64,7 +64,7 @@ public final class LeaseService {
         return backend.repeating(() -> backend.requests().ask(request))
                 .thenApplyAsync(
                         reply -> {
-                            Reply.OfLease found = (Reply.OfLease) reply;
+                            StoreResponse.OfLease found = (StoreResponse.OfLease) reply;
                             return backend.header(found.revision()).with(Responses.timeToLive(found.lease()));
                         },
                         backend.readers())

@@ -3,8 +3,8 @@ package dev.coracle.etcd.internal.watch;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.member.ChangeFeed;
-import dev.coracle.store.internal.model.EventScan;
+import dev.coracle.store.internal.member.LocalWatchEventFeed;
+import dev.coracle.store.internal.model.WatchHistoryScan;
 import dev.coracle.store.internal.model.ReadEvaluator;
 import dev.coracle.store.internal.model.RevisionHistory;
 import dev.coracle.store.internal.model.StoreState;
@@ -36,7 +36,7 @@ public final class Cursor {
      */
     public record Page(List<List<Event>> revisions, RevisionHistory history, long next) {}
 
-    private final ChangeFeed feed;
+    private final LocalWatchEventFeed feed;
     private final Span span;
     private final long floor;
     private final Executor loop;
@@ -59,7 +59,7 @@ public final class Cursor {
      * @param now the store's state when the cursor is created
      * @param onWake runs on the event loop when a wait has ended
      */
-    public Cursor(ChangeFeed feed, Span span, long start, StoreState now, Executor loop, Runnable onWake) {
+    public Cursor(LocalWatchEventFeed feed, Span span, long start, StoreState now, Executor loop, Runnable onWake) {
         this.feed = feed;
         this.span = span;
         this.loop = loop;
@@ -101,7 +101,7 @@ public final class Cursor {
         List<List<Event>> revisions = new ArrayList<>();
         long bytes = 0;
         long revision = next;
-        EventScan scan = new EventScan(history, span);
+        WatchHistoryScan scan = new WatchHistoryScan(history, span);
         for (int visits = 0; revision <= history.newest() && bytes < PAGE_BYTES && visits < PAGE_VISITS; revision++) {
             List<Event> events = scan.eventsAt(revision);
             visits += Math.max(1, events.size());

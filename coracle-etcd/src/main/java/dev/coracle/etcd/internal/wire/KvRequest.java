@@ -9,7 +9,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
-import dev.coracle.store.internal.wire.OpFormat;
+import dev.coracle.store.internal.wire.EtcdOperationCodec;
 import java.util.stream.Stream;
 
 /**
@@ -49,7 +49,7 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
 
     public static KvRequest parseRange(byte[] bytes) throws CodecException {
         return new KvRequest(
-                Op.all(OpFormat.GET.decode(bytes)), RANGE.decode(bytes).flag(SERIALIZABLE));
+                Op.all(EtcdOperationCodec.GET.decode(bytes)), RANGE.decode(bytes).flag(SERIALIZABLE));
     }
 
     /** Checks whether a range request specifies a sort order. Without one, results ascend by the sort target. */
@@ -58,15 +58,15 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
     }
 
     public static KvRequest parsePut(byte[] bytes) throws CodecException {
-        return new KvRequest(Op.all(OpFormat.PUT.decode(bytes)), false);
+        return new KvRequest(Op.all(EtcdOperationCodec.PUT.decode(bytes)), false);
     }
 
     public static KvRequest parseDelete(byte[] bytes) throws CodecException {
-        return new KvRequest(Op.all(OpFormat.DELETE.decode(bytes)), false);
+        return new KvRequest(Op.all(EtcdOperationCodec.DELETE.decode(bytes)), false);
     }
 
     public static KvRequest parseTxn(byte[] bytes) throws CodecException {
-        Op.Txn txn = OpFormat.TXN.decode(bytes);
+        Op.Txn txn = EtcdOperationCodec.TXN.decode(bytes);
         if (lacksOperation(txn)) {
             throw refusalOfMissingOperation(txn);
         }
@@ -80,7 +80,7 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
     private static boolean lacksOperation(Op op) {
         return op instanceof Op.Txn txn
                 ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvRequest::lacksOperation)
-                : op == OpFormat.NO_OPERATION;
+                : op == EtcdOperationCodec.NO_OPERATION;
     }
 
     /**

@@ -8,7 +8,7 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Lease;
 import dev.coracle.store.Result;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.wire.ResultFormat;
+import dev.coracle.store.internal.wire.EtcdResultCodec;
 import java.util.List;
 import java.util.function.Function;
 
@@ -29,7 +29,7 @@ public final class Responses {
 
     /** The response to a range, a put, a deletion or a transaction. */
     public static Body result(Result result) {
-        return out -> ResultFormat.writeBody(result, out);
+        return out -> EtcdResultCodec.writeBody(result, out);
     }
 
     /** Returns a non-final {@code RangeStream} response, which contains only entries. */
@@ -41,7 +41,7 @@ public final class Responses {
     public static Response lastChunk(Header header, Result.Get rest) {
         return Response.of(out -> out.message(1, Body.CODEC, range -> {
             range.message(1, Body.CODEC, header);
-            ResultFormat.writeBody(rest, range);
+            EtcdResultCodec.writeBody(rest, range);
         }));
     }
 
@@ -85,7 +85,7 @@ public final class Responses {
     }
 
     public static Body leader(KeyValue entry) {
-        return out -> out.message(2, ResultFormat.ENTRY, entry);
+        return out -> out.message(2, EtcdResultCodec.ENTRY, entry);
     }
 
     public static Body members(List<Member> members, Function<Member, List<String>> clientUrls) {
@@ -185,7 +185,7 @@ public final class Responses {
             out.int64(2, id);
             out.bool(7, continued);
             for (Event event : events) {
-                out.message(11, ResultFormat.EVENT, event);
+                out.message(11, EtcdResultCodec.EVENT, event);
             }
         };
     }

@@ -52,7 +52,7 @@ public final class ClockSkewMonitor {
     private final MemberTiming timing;
     private final ClockComparisonPeers peers;
     private final RequestTimer timer;
-    private final ClockSkewHandover handover;
+    private final ClockSkewLeaderTransfer handover;
     private final Runnable onChecked;
 
     /**
@@ -76,7 +76,7 @@ public final class ClockSkewMonitor {
             EffectProposer proposals,
             ClockComparisonPeers peers,
             RequestTimer timer,
-            ClockSkewHandover handover,
+            ClockSkewLeaderTransfer handover,
             Runnable onChecked) {
         this.clock = proposals.clock();
         this.node = proposals.node();

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.PendingEffect;
 import dev.coracle.node.Reply;
@@ -24,11 +24,11 @@ public final class DueTimerProposer {
     private static final int MAX_NAME_BYTES = 1024;
 
     private final EffectState state;
-    private final DeletionFence closure;
+    private final GroupDeletionFence closure;
     private final EffectMemoryLimits limits;
     private final ProposalThrottle pacer;
     private final EffectProposer proposals;
-    private final EffectThread worker;
+    private final EffectProcessingThread worker;
 
     private final WakeUpScheduler alarm;
 
@@ -42,11 +42,11 @@ public final class DueTimerProposer {
 
     public DueTimerProposer(
             EffectState state,
-            DeletionFence closure,
+            GroupDeletionFence closure,
             EffectMemoryLimits limits,
             ProposalThrottle pacer,
             EffectProposer proposals,
-            EffectThread worker) {
+            EffectProcessingThread worker) {
         this.state = state;
         this.closure = closure;
         this.limits = limits;
@@ -88,14 +88,14 @@ public final class DueTimerProposer {
         }
     }
 
-    private EffectEntry entryFor(PendingEffect timer, PendingEffect first, long knownIndex) {
+    private EffectLogEntry entryFor(PendingEffect timer, PendingEffect first, long knownIndex) {
         return state.isRecording() && timer.name().length() <= MAX_NAME_BYTES
-                ? new EffectEntry.FireTimer(
+                ? new EffectLogEntry.FireTimer(
                         timer.name(), timer.id().index(), timer.timeMillis(), first.timeMillis(), knownIndex)
-                : new EffectEntry.Fire();
+                : new EffectLogEntry.Fire();
     }
 
-    private void fire(List<EffectEntry> entries, Runnable again) {
+    private void fire(List<EffectLogEntry> entries, Runnable again) {
         firing = true;
         AtomicInteger open = new AtomicInteger(entries.size());
         AtomicInteger fired = new AtomicInteger();
@@ -122,7 +122,7 @@ public final class DueTimerProposer {
                     countDown.run();
                 });
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        for (EffectEntry entry : entries) {
+        for (EffectLogEntry entry : entries) {
             pacer.submit(deadlineNanos, reply, turn -> proposals.propose(entry, deadlineNanos, turn));
         }
     }

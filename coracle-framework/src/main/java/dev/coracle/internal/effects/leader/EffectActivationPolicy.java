@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.effects.state.EffectEntryApplier;
@@ -10,7 +10,7 @@ import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.version.GroupVersions;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.function.BooleanSupplier;
@@ -24,9 +24,9 @@ public final class EffectActivationPolicy {
     private final EffectState state;
     private final BooleanSupplier hasHistory;
     private final GroupVersions versions;
-    private final VersionGate gate;
+    private final CommandVersionGate gate;
     private final MemberTiming timing;
-    private final RequiredVersionLogger logVersion;
+    private final RequiredVersionProposer logVersion;
     private final int since;
 
     /**
@@ -51,12 +51,12 @@ public final class EffectActivationPolicy {
     public EffectActivationPolicy(
             EffectEntryApplier<?, ?> rules,
             MemberConfiguration<?, ?, ?> settings,
-            GroupIdentity member,
+            GroupMemberIdentity member,
             EffectProposer proposals,
             RequestTimer timer,
-            VersionGate gate,
+            CommandVersionGate gate,
             GroupVersions versions,
-            RequiredVersionLogger logVersion) {
+            RequiredVersionProposer logVersion) {
         this.logVersion = logVersion;
         this.state = rules.state();
         this.hasHistory = rules::hasHistory;

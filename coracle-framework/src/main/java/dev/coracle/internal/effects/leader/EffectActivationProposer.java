@@ -1,8 +1,8 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.effects.state.EffectEntry;
-import dev.coracle.internal.effects.state.EffectOrigin;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectSourceIdentity;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.node.Reply;
@@ -24,7 +24,7 @@ final class EffectActivationProposer {
     private final EffectProposer proposals;
     private final PrerequisiteEntryGate begun;
     private final VersionCheck versions;
-    private final Supplier<EffectEntry.Begin> entries;
+    private final Supplier<EffectLogEntry.Begin> entries;
     private final String group;
     private final long clusterId;
     private final boolean active;
@@ -40,7 +40,7 @@ final class EffectActivationProposer {
             EffectProposer proposals,
             RequestTimer timer,
             VersionCheck versions,
-            GroupIdentity identity,
+            GroupMemberIdentity identity,
             String group,
             boolean active) {
         this.state = state;
@@ -53,7 +53,7 @@ final class EffectActivationProposer {
         this.active = active;
         // Mix in the random incarnation, because a cluster ID may be derived from the settings and recur after the
         // cluster is wiped.
-        entries = () -> new EffectEntry.Begin(
+        entries = () -> new EffectLogEntry.Begin(
                 new SplittableRandom(identity.clusterId() ^ identity.incarnation()).nextLong() | 1,
                 group,
                 active,
@@ -61,7 +61,7 @@ final class EffectActivationProposer {
     }
 
     boolean isApplied() {
-        EffectOrigin origin = state.origin();
+        EffectSourceIdentity origin = state.origin();
         return origin.hasBegunAs(group) && (origin.active() || !active) && !inheritsClosure();
     }
 
@@ -87,11 +87,11 @@ final class EffectActivationProposer {
      * Returns the next entry to log. A group that was restored under a new name first logs that its effects are
      * suspended, and only then logs its new ID. Once it has the new ID, it can no longer be recognized as a copy.
      */
-    private EffectEntry nextEntry() {
-        EffectOrigin origin = state.origin();
+    private EffectLogEntry nextEntry() {
+        EffectSourceIdentity origin = state.origin();
         if (!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)) {
-            return new EffectEntry.Release(EffectOrigin.HELD_COPY);
+            return new EffectLogEntry.Release(EffectSourceIdentity.HELD_COPY);
         }
-        return inheritsClosure() ? EffectEntry.CloseGroup.OPEN : entries.get();
+        return inheritsClosure() ? EffectLogEntry.CloseGroup.OPEN : entries.get();
     }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param sender sends a task to the leader
  * @param control performs the tasks on the local member; null in a client
  */
-public record EffectAdminClient(Sender sender, @Nullable EffectAdmin control) implements EffectsControl {
+public record EffectAdminClient(Sender sender, @Nullable EffectAdminRequestHandler control) implements EffectsControl {
     /** Sends tasks to the leader. */
     public interface Sender {
         /** Sends a task, and returns a future that completes with the response as converted by {@code result}. */
@@ -34,7 +34,7 @@ public record EffectAdminClient(Sender sender, @Nullable EffectAdmin control) im
     }
 
     /** Creates a client that sends tasks over an existing route to the group. */
-    public static EffectAdminClient of(PendingRequestTracker requests, @Nullable EffectAdmin control) {
+    public static EffectAdminClient of(PendingRequestTracker requests, @Nullable EffectAdminRequestHandler control) {
         return new EffectAdminClient(
                 new Sender() {
                     @Override

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param control performs the task on the leader; null in a client
  */
 public record EffectAdminTask(
-        Action action, String name, EffectId id, @Nullable EffectAdmin control) implements LeaderTask<EffectsStatus> {
+        Action action, String name, EffectId id, @Nullable EffectAdminRequestHandler control) implements LeaderTask<EffectsStatus> {
     /** The actions. The constants' names are part of the wire format. */
     public enum Action {
         STATUS,
@@ -37,7 +37,7 @@ public record EffectAdminTask(
          * declared after it.
          */
         COMPARE,
-        /** Refuses commands, as the first step of a {@link DeletionFence}. */
+        /** Refuses commands, as the first step of a {@link GroupDeletionFence}. */
         REFUSE_COMMANDS,
         CLOSE,
         OPEN
@@ -68,7 +68,7 @@ public record EffectAdminTask(
         PendingEffect.writeId(id, out.text(action.name()).text(name));
     }
 
-    public static EffectAdminTask read(ByteReader in, EffectAdmin control) throws MalformedException {
+    public static EffectAdminTask read(ByteReader in, EffectAdminRequestHandler control) throws MalformedException {
         String text = in.text("action");
         Action action = Stream.of(Action.values())
                 .filter(known -> known.name().equals(text))

@@ -4,7 +4,7 @@ import dev.coracle.Heap;
 import dev.coracle.Usage;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.effects.state.EffectState;
-import dev.coracle.internal.settings.GroupBudgets.EffectBudget;
+import dev.coracle.internal.settings.GroupResourceBudgets.EffectBudget;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
@@ -19,11 +19,11 @@ public record EffectProposer(RaftNodeHolder node, MemberTiming timing, EntryTime
         return clock.nowMillis();
     }
 
-    void propose(EffectEntry entry, Reply<@Nullable Object> reply) {
+    void propose(EffectLogEntry entry, Reply<@Nullable Object> reply) {
         propose(entry, timing.requestDeadlineNanos(), reply);
     }
 
-    void propose(EffectEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+    void propose(EffectLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
         propose(entry.encode(), deadlineNanos, reply);
     }
 

@@ -7,10 +7,10 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
-import dev.coracle.internal.effects.state.MessagePositions;
+import dev.coracle.internal.effects.state.MessageDeliveryPositions;
 import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.PendingEffect;
-import dev.coracle.internal.effects.state.TimerNames;
+import dev.coracle.internal.effects.state.TimerNameCodec;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
@@ -55,13 +55,13 @@ public record EffectQueryTask<T>(
 
     // A group that was restored under a new name reports no sent or received messages, even before it has logged its
     // own ID.
-    private static final Question<MessagePositions> POSITIONS = new Question<>(
+    private static final Question<MessageDeliveryPositions> POSITIONS = new Question<>(
             1,
             (state, task) -> state.origin().hasBegunAs(task.name)
                     ? state.positions()
-                    : new MessagePositions(0, Map.of(), Map.of()),
-            MessagePositions::write,
-            MessagePositions::read);
+                    : new MessageDeliveryPositions(0, Map.of(), Map.of()),
+            MessageDeliveryPositions::write,
+            MessageDeliveryPositions::read);
     private static final Question<DeliveryReceipt> RECEIPT = new Question<>(
             2,
             (state, task) ->
@@ -84,7 +84,7 @@ public record EffectQueryTask<T>(
         return new EffectQueryTask<>(RETURN_COUNT, sender, EffectId.NONE, null);
     }
 
-    public static EffectQueryTask<MessagePositions> positionsOf(String group) {
+    public static EffectQueryTask<MessageDeliveryPositions> positionsOf(String group) {
         return new EffectQueryTask<>(POSITIONS, group, EffectId.NONE, null);
     }
 
@@ -158,7 +158,7 @@ public record EffectQueryTask<T>(
     private static List<PendingTimer> listTimers(EffectState state, EffectQueryTask<?> task) {
         return state.firstTimers((int) Math.max(1, Math.min(task.id.index(), MAX_TIMERS))).stream()
                 .map(timer -> new PendingTimer(
-                        TimerNames.shown(timer.name()), Instant.ofEpochMilli(timer.timeMillis()), timer.id()))
+                        TimerNameCodec.shown(timer.name()), Instant.ofEpochMilli(timer.timeMillis()), timer.id()))
                 .toList();
     }
 

@@ -5,7 +5,7 @@ import dev.coracle.effects.DecidingStateMachine.StoredWork;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.state.EffectOrigin;
+import dev.coracle.internal.effects.state.EffectSourceIdentity;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.node.Failure;
@@ -65,7 +65,7 @@ public final class EffectStatusReporter {
         // Read the state machine's stored work before the outboxes, so that work that moves to an outbox between the
         // two reads is not missed.
         StoredWork stored = storedWork();
-        EffectOrigin origin = state.origin();
+        EffectSourceIdentity origin = state.origin();
         EffectState.Counts counts = state.counts();
         List<EffectsStatus.Backlog> backlogs = state.pending().stream()
                 .map(pending -> new EffectsStatus.Backlog(
@@ -123,12 +123,12 @@ public final class EffectStatusReporter {
 
     private String problemOf(OutboxAddress address) {
         if (leads() && isCopyHeld()) {
-            return MessageSender.HELD;
+            return InterGroupMessageSender.HELD;
         }
         String problem = leads() ? dispatcher.problemOf(address) : "";
         // Hide the "effects are held" problem if an operator has released them since. The dispatcher clears it only at
         // its next delivery attempt.
-        return (problem.equals(EventBatchSender.HELD) || problem.equals(MessageSender.HELD))
+        return (problem.equals(EventBatchSender.HELD) || problem.equals(InterGroupMessageSender.HELD))
                         && state.origin().publishingCluster() == clusterId
                 ? ""
                 : problem;
@@ -164,7 +164,7 @@ public final class EffectStatusReporter {
             warnings.add("a timer has been due for "
                     + overdue.toSeconds() + " s"
                     + (isCopyHeld()
-                            ? ": " + MessageSender.HELD
+                            ? ": " + InterGroupMessageSender.HELD
                             : limits.backlog.isFull()
                                     ? ", and waits until fewer events and messages are pending"
                                     : ""));

@@ -26,7 +26,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /** Hands events to the application's publishers. */
-public final class EventBatchSender implements BatchSender {
+public final class EventBatchSender implements OutboxBatchSender {
     static final String HELD =
             "this cluster was restored or recovered, and publishes nothing until an operator allows it with `cluster effects --release`";
 

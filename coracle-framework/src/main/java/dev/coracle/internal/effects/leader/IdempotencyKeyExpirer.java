@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +21,11 @@ public final class IdempotencyKeyExpirer {
 
     private final EffectState state;
     private final EffectProposer proposals;
-    private final EffectThread worker;
+    private final EffectProcessingThread worker;
     private volatile boolean sleeping;
     private boolean proposing;
 
-    public IdempotencyKeyExpirer(EffectState state, EffectProposer proposals, EffectThread worker) {
+    public IdempotencyKeyExpirer(EffectState state, EffectProposer proposals, EffectProcessingThread worker) {
         this.state = state;
         this.proposals = proposals;
         this.worker = worker;
@@ -55,7 +55,7 @@ public final class IdempotencyKeyExpirer {
                 again.run();
             };
             proposals.propose(
-                    new EffectEntry.ExpireKeys(KEYS_PER_ENTRY),
+                    new EffectLogEntry.ExpireKeys(KEYS_PER_ENTRY),
                     worker.<@Nullable Object>reply(
                             applied -> end.run(),
                             failure -> worker.schedule(end, proposals.timing().electionNanos())));

@@ -7,11 +7,11 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.PendingEffect;
-import dev.coracle.internal.settings.CommandRequirements;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Failure;
@@ -35,9 +35,9 @@ public final class IncomingMessageHandler<C> {
     private final MemberConfiguration<C, ?, ?> settings;
     private final EffectState state;
     private final EffectActivationPolicy beginPolicy;
-    private final RecipientResolver addresses;
-    private final SenderReceiptSync receipts;
-    private final DeletionFence closure;
+    private final MessageRecipientSynchronizer addresses;
+    private final MessageReceiptSynchronizer receipts;
+    private final GroupDeletionFence closure;
     private final EffectMemoryLimits limits;
     private final ProposalThrottle pacer;
     private final EffectStatusReporter report;
@@ -47,9 +47,9 @@ public final class IncomingMessageHandler<C> {
             MemberConfiguration<C, ?, ?> settings,
             EffectState state,
             EffectActivationPolicy beginPolicy,
-            RecipientResolver addresses,
-            SenderReceiptSync receipts,
-            DeletionFence closure,
+            MessageRecipientSynchronizer addresses,
+            MessageReceiptSynchronizer receipts,
+            GroupDeletionFence closure,
             EffectMemoryLimits limits,
             ProposalThrottle pacer,
             EffectStatusReporter report,
@@ -67,7 +67,7 @@ public final class IncomingMessageHandler<C> {
     }
 
     /** Validates a batch with the application's codec and command check, and logs its messages. */
-    void take(MessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply) {
+    void take(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply) {
         // The applied state is safe to report even on a lagging new leader, because applied entries are committed.
         DeliveryReceipt known = state.receiptFor(delivery.sender());
         EffectMemoryLimits.Part full = fullFor(delivery, true);
@@ -91,12 +91,12 @@ public final class IncomingMessageHandler<C> {
         }
     }
 
-    private @Nullable Failure refusalOf(MessageBatch delivery) {
+    private @Nullable Failure refusalOf(InterGroupMessageBatch delivery) {
         if (!addresses.accepts(delivery)) {
             return ReplyCallbacks.refused(
                     "one of the two groups has been replaced or deleted, or the recipient's host has not heard of the sender yet");
         }
-        return closure.isComplete() ? DeletionFence.REFUSAL : null;
+        return closure.isComplete() ? GroupDeletionFence.REFUSAL : null;
     }
 
     private boolean needsRoom(PendingEffect item) {
@@ -108,7 +108,7 @@ public final class IncomingMessageHandler<C> {
         }
     }
 
-    private EffectMemoryLimits.@Nullable Part fullFor(MessageBatch delivery, boolean needsRoom) {
+    private EffectMemoryLimits.@Nullable Part fullFor(InterGroupMessageBatch delivery, boolean needsRoom) {
         EffectMemoryLimits.Part full = limits.full(needsRoom);
         return full != null
                         && limits.fill() > delivery.fill()
@@ -117,9 +117,9 @@ public final class IncomingMessageHandler<C> {
                 : null;
     }
 
-    private void checkAndPropose(MessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply)
+    private void checkAndPropose(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply)
             throws MalformedException {
-        List<EffectEntry.Receive> entries = new ArrayList<>();
+        List<EffectLogEntry.Receive> entries = new ArrayList<>();
         Set<EffectId> addingNothing = new HashSet<>();
         CompatibilityVersion needed = CompatibilityVersion.NONE;
         EffectId predecessor = delivery.predecessor();
@@ -127,7 +127,7 @@ public final class IncomingMessageHandler<C> {
             MessagePayload message = MessagePayload.decode(item.payload());
             String refusal = "";
             try {
-                CommandRequirements needs = message.isReturn() ? CommandRequirements.USUAL : check(message);
+                CommandAppendPreconditions needs = message.isReturn() ? CommandAppendPreconditions.USUAL : check(message);
                 needed = needed.max(needs.version());
                 if (!needs.room()) {
                     addingNothing.add(item.id());
@@ -136,7 +136,7 @@ public final class IncomingMessageHandler<C> {
                 refusal = MessagePayload.shortened(String.valueOf(e.getMessage()));
                 refusal = refusal.isEmpty() ? "no reason is given" : refusal;
             }
-            entries.add(new EffectEntry.Receive(
+            entries.add(new EffectLogEntry.Receive(
                     delivery.mark(),
                     delivery.sender(),
                     delivery.senderName(),
@@ -163,8 +163,8 @@ public final class IncomingMessageHandler<C> {
      *     valid in a later term, because another leader may have logged more messages.
      */
     private void propose(
-            MessageBatch delivery,
-            List<EffectEntry.Receive> entries,
+            InterGroupMessageBatch delivery,
+            List<EffectLogEntry.Receive> entries,
             Set<EffectId> addingNothing,
             long term,
             long deadlineNanos,
@@ -188,7 +188,7 @@ public final class IncomingMessageHandler<C> {
         }));
     }
 
-    private CommandRequirements check(MessagePayload message) {
+    private CommandAppendPreconditions check(MessagePayload message) {
         if (!message.type().equals(settings.type)) {
             throw new CommandRefusedException("type: \"" + message.type() + "\" is not the type of \"" + settings.group
                     + "\", which is \"" + settings.type + "\"");

@@ -4,7 +4,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.request.RetryingRequest;
@@ -25,16 +25,16 @@ public final class MessageGapTracker {
     static final String RECIPIENT_GONE = GAP
             + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`";
 
-    private record Found(long recipientCluster, EffectEntry.CloseGap ends) {}
+    private record Found(long recipientCluster, EffectLogEntry.CloseGap ends) {}
 
     private final EffectState state;
-    private final RecipientResolver addresses;
+    private final MessageRecipientSynchronizer addresses;
     private final EffectProposer proposals;
 
     /** The gaps that were found, by recipient name. Some may have been closed since. */
     private final Map<String, Found> found = new ConcurrentSkipListMap<>();
 
-    public MessageGapTracker(EffectState state, RecipientResolver addresses, EffectProposer proposals) {
+    public MessageGapTracker(EffectState state, MessageRecipientSynchronizer addresses, EffectProposer proposals) {
         this.state = state;
         this.addresses = addresses;
         this.proposals = proposals;
@@ -60,7 +60,7 @@ public final class MessageGapTracker {
             return;
         }
         addresses.bind(group, deadlineNanos, reply, () -> {
-            RecipientResolver.Target target = addresses.targetOf(OutboxAddress.ofGroup(group));
+            MessageRecipientSynchronizer.Target target = addresses.targetOf(OutboxAddress.ofGroup(group));
             if (target == null) {
                 reply.failed(ReplyCallbacks.refused("group: the leader's host does not know \"" + group + "\""));
                 return;
@@ -86,12 +86,12 @@ public final class MessageGapTracker {
         });
     }
 
-    void note(String group, RecipientResolver.Target target, DeliveryReceipt receipt) {
+    void note(String group, MessageRecipientSynchronizer.Target target, DeliveryReceipt receipt) {
         found.put(
                 group,
                 new Found(
                         target.recipientCluster(),
-                        new EffectEntry.CloseGap(group, state.lastMessageUpTo(group, receipt.last()), receipt)));
+                        new EffectLogEntry.CloseGap(group, state.lastMessageUpTo(group, receipt.last()), receipt)));
     }
 
     private boolean isOpen(Found gap) {
@@ -155,7 +155,7 @@ public final class MessageGapTracker {
         } else if (gap != null && state.isRecording()) {
             proposals.propose(gap.ends, deadlineNanos, reply);
         } else if (state.positions().delivered().containsKey(group)) {
-            proposals.propose(new EffectEntry.AcceptGap(group), deadlineNanos, reply);
+            proposals.propose(new EffectLogEntry.AcceptGap(group), deadlineNanos, reply);
         } else {
             reply.failed(ReplyCallbacks.refused("the sender knows of no message to \"" + group
                     + "\". Accept this gap when one waits, or after `cluster require --level 8`"));

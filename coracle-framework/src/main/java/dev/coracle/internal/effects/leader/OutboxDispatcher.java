@@ -2,7 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
@@ -47,10 +47,10 @@ public final class OutboxDispatcher {
     private record Problem(EffectId last, String text) {}
 
     private final EffectState state;
-    private final BatchSender publishers;
-    private final BatchSender messages;
-    private final AcknowledgementLogger acknowledgements;
-    private final EffectThread worker;
+    private final OutboxBatchSender publishers;
+    private final OutboxBatchSender messages;
+    private final DeliveryAckProposer acknowledgements;
+    private final EffectProcessingThread worker;
     private final MemberLogger log;
     private final Map<OutboxAddress, Progress> outboxes = new HashMap<>();
     private final Map<OutboxAddress, Problem> problems = new ConcurrentHashMap<>();
@@ -58,16 +58,16 @@ public final class OutboxDispatcher {
     public OutboxDispatcher(
             EffectState state,
             EventBatchSender publishers,
-            MessageSender messages,
+            InterGroupMessageSender messages,
             EffectProposer proposals,
-            EffectThread worker,
+            EffectProcessingThread worker,
             MemberLogger log) {
         this.state = state;
         this.publishers = publishers;
         this.messages = messages;
         this.worker = worker;
         this.log = log;
-        acknowledgements = new AcknowledgementLogger(proposals, worker);
+        acknowledgements = new DeliveryAckProposer(proposals, worker);
     }
 
     /**
@@ -93,7 +93,7 @@ public final class OutboxDispatcher {
                     progress.busy ? null : state.batchAfter(address, progress.confirmed, progress.batchBytes);
             if (batch != null) {
                 progress.busy = true;
-                BatchSender sender = address.kind() == OutboxAddress.Kind.TOPIC ? publishers : messages;
+                OutboxBatchSender sender = address.kind() == OutboxAddress.Kind.TOPIC ? publishers : messages;
                 sender.send(
                         batch,
                         worker.reply(
@@ -136,7 +136,7 @@ public final class OutboxDispatcher {
         String problem = MessagePayload.shortened(
                         address.kind() == OutboxAddress.Kind.TOPIC
                                 ? failure.text()
-                                : ReplicaRow.namingHosts(failure.text()))
+                                : CatalogueReplicaRecord.namingHosts(failure.text()))
                 .replaceAll("\\p{Cc}", " ");
         problems.put(address, new Problem(batch.last(), problem));
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));

@@ -55,7 +55,7 @@ public final class ProposalThrottle {
 
     private final EffectMemoryLimits limits;
     private final EffectProposer proposals;
-    private final EffectThread worker;
+    private final EffectProcessingThread worker;
     private final MemberLogger log;
 
     // Guarded by this.
@@ -92,7 +92,7 @@ public final class ProposalThrottle {
     private volatile boolean used;
 
     public ProposalThrottle(
-            EffectMemoryLimits limits, EffectProposer proposals, EffectThread worker, MemberLogger log) {
+            EffectMemoryLimits limits, EffectProposer proposals, EffectProcessingThread worker, MemberLogger log) {
         this.limits = limits;
         this.proposals = proposals;
         this.worker = worker;

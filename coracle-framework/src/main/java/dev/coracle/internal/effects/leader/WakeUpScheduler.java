@@ -14,12 +14,12 @@ final class WakeUpScheduler {
     private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     private final MemberTiming timing;
-    private final EffectThread worker;
+    private final EffectProcessingThread worker;
 
     /** The scheduled wake-up times on the monotonic clock, earliest first. Guarded by this. */
     private final Deque<Long> ringsAtNanos = new ArrayDeque<>();
 
-    WakeUpScheduler(MemberTiming timing, EffectThread worker) {
+    WakeUpScheduler(MemberTiming timing, EffectProcessingThread worker) {
         this.timing = timing;
         this.worker = worker;
     }

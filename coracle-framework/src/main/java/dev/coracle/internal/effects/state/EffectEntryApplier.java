@@ -12,7 +12,7 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.raft.Check;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Applies the log entries about effects. The outcome depends only on the log, and not on this member's settings or
  * clock.
  */
-public final class EffectEntryApplier<C, R extends @Nullable Object> implements EffectHandler<C, R> {
+public final class EffectEntryApplier<C, R extends @Nullable Object> implements EffectStateHandler<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final EffectState state = new EffectState();
@@ -52,10 +52,10 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     private volatile boolean hasHistory;
 
     public EffectEntryApplier(MemberConfiguration<C, R, ?> settings) {
-        this(settings, MatchedDigestStore.NONE);
+        this(settings, VerifiedDigestIndexStore.NONE);
     }
 
-    public EffectEntryApplier(MemberConfiguration<C, R, ?> settings, MatchedDigestStore agreements) {
+    public EffectEntryApplier(MemberConfiguration<C, R, ?> settings, VerifiedDigestIndexStore agreements) {
         detector = new EffectMismatchDetector(state, settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
         log = new MemberLogger(settings.group);
@@ -148,22 +148,22 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     public @Nullable Object apply(EntryInfo entry, byte[] data, Commands<R> commands) {
         Object result = null;
         try {
-            EffectEntry decoded = EffectEntry.decode(data);
-            if (decoded instanceof EffectEntry.Keyed keyed) {
+            EffectLogEntry decoded = EffectLogEntry.decode(data);
+            if (decoded instanceof EffectLogEntry.Keyed keyed) {
                 result = keys.apply(entry, term, keyed, commands);
-            } else if (decoded instanceof EffectEntry.Receive message) {
+            } else if (decoded instanceof EffectLogEntry.Receive message) {
                 result = receive(entry, message, commands);
-            } else if (decoded instanceof EffectEntry.Fire || decoded instanceof EffectEntry.FireTimer) {
+            } else if (decoded instanceof EffectLogEntry.Fire || decoded instanceof EffectLogEntry.FireTimer) {
                 result = fire(entry, decoded, commands);
-            } else if (decoded instanceof EffectEntry.Digest digest) {
+            } else if (decoded instanceof EffectLogEntry.Digest digest) {
                 compare(digest, entry.index());
-            } else if (decoded instanceof EffectEntry.StartRecording
-                    || decoded instanceof EffectEntry.StartNormalizing) {
+            } else if (decoded instanceof EffectLogEntry.StartRecording
+                    || decoded instanceof EffectLogEntry.StartNormalizing) {
                 detector.start();
                 synchronized (state) {
                     state.digests.start(entry.index());
                     state.used = true;
-                    if (decoded instanceof EffectEntry.StartNormalizing) {
+                    if (decoded instanceof EffectLogEntry.StartNormalizing) {
                         state.normalizing = true;
                     }
                 }
@@ -178,7 +178,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         return result;
     }
 
-    private void compare(EffectEntry.Digest entry, long index) {
+    private void compare(EffectLogEntry.Digest entry, long index) {
         if (state.digests.isNext(entry)) {
             // Check the digest first, because a leader carries out the effects as soon as they count as recorded.
             detector.onDigest(entry, index, state.digests.agreesWith(entry));
@@ -188,38 +188,38 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         }
     }
 
-    private void change(EntryInfo info, EffectEntry entry) throws MalformedException {
+    private void change(EntryInfo info, EffectLogEntry entry) throws MalformedException {
         long index = info.index();
         synchronized (state) {
-            EffectOrigin origin = state.origin;
-            if (entry instanceof EffectEntry.Begin begin) {
+            EffectSourceIdentity origin = state.origin;
+            if (entry instanceof EffectLogEntry.Begin begin) {
                 begin(begin, origin);
-            } else if (entry instanceof EffectEntry.ExpireKeys expire) {
+            } else if (entry instanceof EffectLogEntry.ExpireKeys expire) {
                 keys.expire(millisOf(info), expire.limit());
             } else if (!origin.hasBegun()) {
                 LOG.debug("entry {} has no effect, since effects have not begun", index);
-            } else if (entry instanceof EffectEntry.Acknowledge acknowledge) {
+            } else if (entry instanceof EffectLogEntry.Acknowledge acknowledge) {
                 state.marks.raise(acknowledge.mark(), index);
                 acknowledge.ids().forEach(state.outboxes::acknowledge);
-            } else if (entry instanceof EffectEntry.Resolve resolve) {
+            } else if (entry instanceof EffectLogEntry.Resolve resolve) {
                 state.outboxes.resolve(resolve.recipient(), resolve.shards());
-            } else if (entry instanceof EffectEntry.Bind bind) {
+            } else if (entry instanceof EffectLogEntry.Bind bind) {
                 state.outboxes.resolve(bind.recipient(), bind.shards());
                 state.outboxes.bind(bind.recipient(), bind.binding());
-            } else if (entry instanceof EffectEntry.Abandon abandon) {
+            } else if (entry instanceof EffectLogEntry.Abandon abandon) {
                 abandon(info, abandon);
-            } else if (entry instanceof EffectEntry.CloseGroup close) {
+            } else if (entry instanceof EffectLogEntry.CloseGroup close) {
                 state.closure = close;
-            } else if (entry instanceof EffectEntry.CloseGap gap) {
+            } else if (entry instanceof EffectLogEntry.CloseGap gap) {
                 state.marks.raise(gap.received().mark(), index);
                 if (new EffectId(term, index, 0).isAfter(gap.received().last())) {
                     state.outboxes.closeGap(gap);
                 }
-            } else if (entry instanceof EffectEntry.Release release) {
-                state.origin = new EffectOrigin(origin.identity(), origin.group(), origin.active(), release.cluster());
+            } else if (entry instanceof EffectLogEntry.Release release) {
+                state.origin = new EffectSourceIdentity(origin.identity(), origin.group(), origin.active(), release.cluster());
             } else {
-                Outbox outbox =
-                        state.outboxes.all().get(OutboxAddress.ofGroup(((EffectEntry.AcceptGap) entry).group()));
+                OutboxQueue outbox =
+                        state.outboxes.all().get(OutboxAddress.ofGroup(((EffectLogEntry.AcceptGap) entry).group()));
                 if (outbox != null) {
                     outbox.acceptGap();
                 }
@@ -231,7 +231,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
      * Returns the pending messages for a missing recipient to this group. Each message becomes a timer, so that its
      * return is applied as a separate command. Messages that were themselves returns are dropped.
      */
-    private void abandon(EntryInfo entry, EffectEntry.Abandon abandon) throws MalformedException {
+    private void abandon(EntryInfo entry, EffectLogEntry.Abandon abandon) throws MalformedException {
         String reason = state.outboxes.recipients().containsKey(abandon.recipient())
                 ? MessagePayload.RECIPIENT_DELETED
                 : "there is no such group; create it first";
@@ -243,13 +243,13 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
                 EffectId id = new EffectId(term, entry.index(), position++);
                 byte[] payload = MessagePayload.returnOf(message.body(), abandon.recipient(), reason, 0)
                         .encode();
-                state.timers.put(new PendingEffect(id, millisOf(entry), TimerNames.OF_RETURN + id, payload));
-                state.digests.add(EffectDigests.of('r', id.position(), abandon.recipient(), 0));
+                state.timers.put(new PendingEffect(id, millisOf(entry), TimerNameCodec.OF_RETURN + id, payload));
+                state.digests.add(PendingEffectDigests.of('r', id.position(), abandon.recipient(), 0));
             }
         }
     }
 
-    private void begin(EffectEntry.Begin begin, EffectOrigin before) {
+    private void begin(EffectLogEntry.Begin begin, EffectSourceIdentity before) {
         boolean same = before.hasBegunAs(begin.group());
         if (!same) {
             state.pending().stream()
@@ -263,7 +263,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             state.outboxes.dropMessages();
             state.received.clear();
         }
-        state.origin = new EffectOrigin(
+        state.origin = new EffectSourceIdentity(
                 same ? before.identity() : begin.identity(),
                 begin.group(),
                 before.active() || begin.active(),
@@ -272,12 +272,12 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     }
 
     /** Fires a timer if the entry allows it, and returns whether a timer fired. */
-    private boolean fire(EntryInfo entry, EffectEntry fire, Commands<R> commands) throws MalformedException {
+    private boolean fire(EntryInfo entry, EffectLogEntry fire, Commands<R> commands) throws MalformedException {
         PendingEffect timer = takeTimer(fire, millisOf(entry));
         if (timer == null) {
             return false;
         }
-        if (timer.name().startsWith(TimerNames.OF_RETURN)) {
+        if (timer.name().startsWith(TimerNameCodec.OF_RETURN)) {
             takeReturn(entry, MessagePayload.decode(timer.payload()), commands);
             return true;
         }
@@ -290,12 +290,12 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         return true;
     }
 
-    private @Nullable PendingEffect takeTimer(EffectEntry fire, long nowMillis) {
+    private @Nullable PendingEffect takeTimer(EffectLogEntry fire, long nowMillis) {
         synchronized (state) {
             if (state.isClosed(nowMillis)) {
                 return null;
             }
-            if (fire instanceof EffectEntry.FireTimer named) {
+            if (fire instanceof EffectLogEntry.FireTimer named) {
                 return named.dueMillis() <= nowMillis ? state.timers.take(named) : null;
             }
             return state.timers.takeDue(nowMillis);
@@ -312,7 +312,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
             count = ++state.refusedTimers;
         }
         if (Long.bitCount(count) == 1 || LOG.isDebugEnabled()) {
-            String text = (TimerNames.shown(timer.name()) + ": " + refusal.getMessage()).replaceAll("\\p{Cc}", " ");
+            String text = (TimerNameCodec.shown(timer.name()) + ": " + refusal.getMessage()).replaceAll("\\p{Cc}", " ");
             LOG.info(
                     "entry {} of \"{}\" refuses the timer {} ({} since the start)",
                     entry.index(),
@@ -322,7 +322,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         }
     }
 
-    private DeliveryReceipt receive(EntryInfo entry, EffectEntry.Receive receive, Commands<R> commands)
+    private DeliveryReceipt receive(EntryInfo entry, EffectLogEntry.Receive receive, Commands<R> commands)
             throws MalformedException {
         Check.that(state.origin.hasBegun(), "entry %d is a message, and effects have not begun", entry.index());
         boolean isNext;
@@ -365,7 +365,7 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
                 new PendingEffect(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
         synchronized (state) {
             state.outboxes.add(state.outboxes.addressOf(GroupNames.setOf(sender), shard), item);
-            state.digests.add(EffectDigests.of('r', 0, sender, 0));
+            state.digests.add(PendingEffectDigests.of('r', 0, sender, 0));
         }
     }
 

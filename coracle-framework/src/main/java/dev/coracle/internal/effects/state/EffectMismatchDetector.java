@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.state;
 
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -27,18 +27,18 @@ public final class EffectMismatchDetector {
      * @param latest the latest digest that differed
      * @param latestIndex the index of that digest's entry
      */
-    public record Mismatch(long firstIndex, EffectEntry.Digest latest, long latestIndex) {}
+    public record Mismatch(long firstIndex, EffectLogEntry.Digest latest, long latestIndex) {}
 
     private final EffectState state;
     private final int ownVersion;
     private final String group;
-    private final MatchedDigestStore store;
+    private final VerifiedDigestIndexStore store;
 
     /**
      * The range of log entries for which this member's effects have matched the digests in the log. Null until the
      * group starts to log digests.
      */
-    private volatile MatchedDigestStore.@Nullable Range agreed;
+    private volatile VerifiedDigestIndexStore.@Nullable Range agreed;
 
     /**
      * Whether a range of matched digests was stored when this member started. An operator can delete the stored range
@@ -50,7 +50,7 @@ public final class EffectMismatchDetector {
     private volatile List<String> warnings = List.of();
     private Runnable onMismatch = () -> {};
 
-    EffectMismatchDetector(EffectState state, int ownVersion, String group, MatchedDigestStore store) {
+    EffectMismatchDetector(EffectState state, int ownVersion, String group, VerifiedDigestIndexStore store) {
         this.state = state;
         this.ownVersion = ownVersion;
         this.group = group;
@@ -91,7 +91,7 @@ public final class EffectMismatchDetector {
         return mismatch == null && recordedIndex >= agreed().last();
     }
 
-    void onDigest(EffectEntry.Digest digest, long index, boolean agrees) {
+    void onDigest(EffectLogEntry.Digest digest, long index, boolean agrees) {
         if (!agrees) {
             onDifference(digest, index);
         } else if (mismatch == null && digest.last() > agreed().last()) {
@@ -99,11 +99,11 @@ public final class EffectMismatchDetector {
         }
     }
 
-    private void onDifference(EffectEntry.Digest digest, long index) {
+    private void onDifference(EffectLogEntry.Digest digest, long index) {
         // Do not refuse to start if this application is older than the one that wrote the digest. After a rollback, it
         // was the newer application that matched the digest.
         if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
-            throw new EffectHandler.MismatchException(describe(digest)
+            throw new EffectStateHandler.MismatchException(describe(digest)
                     + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"
                     + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). If this application is the right one, "
                     + adviceToAccept() + GUIDE);
@@ -129,7 +129,7 @@ public final class EffectMismatchDetector {
      * With the same version, a group's only voter may not either, since it wrote the digest itself, unless an operator
      * has deleted its record of matched digests.
      */
-    public boolean mayAccept(EffectEntry.Digest digest, boolean isOnlyVoter) {
+    public boolean mayAccept(EffectLogEntry.Digest digest, boolean isOnlyVoter) {
         return ownVersion < digest.applicationVersion()
                 || (ownVersion == digest.applicationVersion() && !(isOnlyVoter && hadRange));
     }
@@ -139,19 +139,19 @@ public final class EffectMismatchDetector {
      * keeps reporting a warning.
      */
     public void accept() {
-        EffectEntry.Digest digest = Objects.requireNonNull(mismatch).latest;
+        EffectLogEntry.Digest digest = Objects.requireNonNull(mismatch).latest;
         setAgreed(digest.last(), Math.max(digest.last(), agreed().last()));
         warnOfAcceptance(digest);
         mismatch = null;
     }
 
     private void setAgreed(long after, long last) {
-        MatchedDigestStore.Range range = new MatchedDigestStore.Range(after, last);
+        VerifiedDigestIndexStore.Range range = new VerifiedDigestIndexStore.Range(after, last);
         store.write(range);
         agreed = range;
     }
 
-    private void warnOfAcceptance(EffectEntry.Digest digest) {
+    private void warnOfAcceptance(EffectLogEntry.Digest digest) {
         warn(describe(digest)
                 + "No voter matched the log, so this member has accepted the difference. Effects may have been repeated"
                 + " or lost: check `cluster effects` and `cluster verify`. ");
@@ -162,7 +162,7 @@ public final class EffectMismatchDetector {
         LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
     }
 
-    private String describe(EffectEntry.Digest digest) {
+    private String describe(EffectLogEntry.Digest digest) {
         return "this application (version " + ownVersion + ") gives the entries " + (digest.after() + 1) + " to "
                 + digest.last() + " other effects than the log records (version " + digest.applicationVersion()
                 + "). Pending from them here: " + state.describePending(digest.after(), digest.last())
@@ -174,8 +174,8 @@ public final class EffectMismatchDetector {
         return "delete " + store.location() + " and start again. ";
     }
 
-    public MatchedDigestStore.Range agreed() {
-        return Objects.requireNonNullElse(agreed, MatchedDigestStore.Range.EMPTY);
+    public VerifiedDigestIndexStore.Range agreed() {
+        return Objects.requireNonNullElse(agreed, VerifiedDigestIndexStore.Range.EMPTY);
     }
 
     public int ownVersion() {

@@ -88,7 +88,7 @@ final class EffectRecorder<C> implements Effects<C> {
 
     @Override
     public void schedule(String name, Instant time, C command) {
-        calls().add(new Call(Kind.TIMER, TimerNames.of(name), millisRoundedUp(time), commands.encode(command)));
+        calls().add(new Call(Kind.TIMER, TimerNameCodec.of(name), millisRoundedUp(time), commands.encode(command)));
     }
 
     private static long millisRoundedUp(Instant time) {
@@ -98,7 +98,7 @@ final class EffectRecorder<C> implements Effects<C> {
 
     @Override
     public void cancel(String name) {
-        calls().add(new Call(Kind.CANCEL, TimerNames.of(name), 0, NO_PAYLOAD));
+        calls().add(new Call(Kind.CANCEL, TimerNameCodec.of(name), 0, NO_PAYLOAD));
     }
 
     @Override
@@ -193,14 +193,14 @@ final class EffectRecorder<C> implements Effects<C> {
 
     /** Applies a call to the state, and returns its digest. */
     private long apply(Call call, EffectId id) {
-        String name = call.kind == Kind.RETURN ? TimerNames.OF_RETURN + id : call.name;
+        String name = call.kind == Kind.RETURN ? TimerNameCodec.OF_RETURN + id : call.name;
         switch (call.kind) {
             case EVENT, MESSAGE ->
                 state.outboxes.add(outboxOf(call), new PendingEffect(id, now().toEpochMilli(), "", call.payload));
             case TIMER, RETURN -> state.timers.put(new PendingEffect(id, call.number, name, call.payload));
             case CANCEL -> state.timers.remove(name);
         }
-        return EffectDigests.of(call.kind.code, id.position(), name, call.number);
+        return PendingEffectDigests.of(call.kind.code, id.position(), name, call.number);
     }
 
     void close() {

@@ -2,7 +2,7 @@ package dev.coracle.internal.effects.state;
 
 import dev.coracle.StateMachine;
 import dev.coracle.effects.EffectId;
-import dev.coracle.internal.state.ChunkedSection;
+import dev.coracle.internal.state.ChunkedSnapshotSection;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -38,12 +38,12 @@ public final class EffectState {
 
     /**
      * The snapshot version that adds the digests and the deletion fence. It is written from
-     * {@link EffectEntry.StartRecording} on.
+     * {@link EffectLogEntry.StartRecording} on.
      */
     private static final int WITH_DIGESTS = 3;
 
     /**
-     * The snapshot version that is written from {@link EffectEntry.StartNormalizing} on. It has the same layout as
+     * The snapshot version that is written from {@link EffectLogEntry.StartNormalizing} on. It has the same layout as
      * version 3.
      */
     private static final int NORMALIZING = 4;
@@ -66,7 +66,7 @@ public final class EffectState {
      */
     public record Batch(
             OutboxAddress address,
-            EffectOrigin origin,
+            EffectSourceIdentity origin,
             EffectId predecessor,
             boolean acceptsGap,
             long mark,
@@ -83,13 +83,13 @@ public final class EffectState {
     public record Counts(
             int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned, long refusedTimers) {}
 
-    Outboxes outboxes = new Outboxes();
-    TimeOrderedEffects timers = new TimeOrderedEffects();
-    TimeOrderedEffects keys = new TimeOrderedEffects();
+    GroupOutboxRegistry outboxes = new GroupOutboxRegistry();
+    DueTimeOrderedSet timers = new DueTimeOrderedSet();
+    DueTimeOrderedSet keys = new DueTimeOrderedSet();
     BackupBarriers marks = new BackupBarriers(0);
-    volatile EffectDigests digests = new EffectDigests();
+    volatile PendingEffectDigests digests = new PendingEffectDigests();
 
-    volatile EffectEntry.CloseGroup closure = EffectEntry.CloseGroup.OPEN;
+    volatile EffectLogEntry.CloseGroup closure = EffectLogEntry.CloseGroup.OPEN;
 
     /** The number of timer commands that the state machine has refused since this member started. Not replicated. */
     long refusedTimers;
@@ -108,7 +108,7 @@ public final class EffectState {
     /** The index of the last applied entry; 0 before effects begin, and directly after a snapshot is restored. */
     volatile long appliedIndex;
 
-    volatile EffectOrigin origin = EffectOrigin.NONE;
+    volatile EffectSourceIdentity origin = EffectSourceIdentity.NONE;
 
     /**
      * Whether the group has used effects or idempotency keys. Until then, its snapshots keep the format of earlier
@@ -184,7 +184,7 @@ public final class EffectState {
     }
 
     /** Returns the next digest entry to log, or null if the log already covers all effects. */
-    public synchronized EffectEntry.@Nullable Digest nextDigest(int applicationVersion) {
+    public synchronized EffectLogEntry.@Nullable Digest nextDigest(int applicationVersion) {
         return digests.next(applicationVersion);
     }
 
@@ -193,11 +193,11 @@ public final class EffectState {
         return untilMillis != 0 && nowMillis < untilMillis;
     }
 
-    public EffectEntry.CloseGroup closure() {
+    public EffectLogEntry.CloseGroup closure() {
         return closure;
     }
 
-    public EffectOrigin origin() {
+    public EffectSourceIdentity origin() {
         return origin;
     }
 
@@ -251,7 +251,7 @@ public final class EffectState {
                 .filter(isInRange)
                 .limit(MAX_DESCRIBED)
                 .forEach(timer -> found.add(
-                        "timer " + TimerNames.shown(timer.name()) + " at " + Instant.ofEpochMilli(timer.timeMillis())));
+                        "timer " + TimerNameCodec.shown(timer.name()) + " at " + Instant.ofEpochMilli(timer.timeMillis())));
         String text = String.join(", ", found.subList(0, Math.min(found.size(), MAX_DESCRIBED)));
         return found.isEmpty() ? "nothing" : MessagePayload.shortened(text).replaceAll("\\p{Cc}", " ");
     }
@@ -261,7 +261,7 @@ public final class EffectState {
      * The batch ends with the item that reaches {@code maxBytes}.
      */
     public synchronized @Nullable Batch batchAfter(OutboxAddress address, EffectId sent, long maxBytes) {
-        Outbox outbox = outboxes.all().get(address);
+        OutboxQueue outbox = outboxes.all().get(address);
         if (outbox == null) {
             return null;
         }
@@ -304,7 +304,7 @@ public final class EffectState {
     }
 
     /** Returns the record of which group a recipient name refers to, or null if that name has not been resolved yet. */
-    public synchronized @Nullable RecipientBinding bindingOf(String recipient) {
+    public synchronized @Nullable RecipientNameBinding bindingOf(String recipient) {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
 
@@ -331,7 +331,7 @@ public final class EffectState {
     }
 
     public synchronized long countUpTo(OutboxAddress address, EffectId id) {
-        Outbox outbox = outboxes.all().get(address);
+        OutboxQueue outbox = outboxes.all().get(address);
         return outbox == null ? 0 : outbox.placeAfter(id);
     }
 
@@ -340,23 +340,23 @@ public final class EffectState {
      * than the last message that the group has acknowledged, so passing {@link EffectId#NONE} returns that message.
      */
     public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
-        Outbox outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
+        OutboxQueue outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
         return outbox == null ? EffectId.NONE : outbox.lastUpTo(id);
     }
 
     public synchronized boolean acceptsGap(String group) {
-        Outbox outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
+        OutboxQueue outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
         return outbox != null && outbox.acceptsGap();
     }
 
-    public synchronized MessagePositions positions() {
+    public synchronized MessageDeliveryPositions positions() {
         Map<String, EffectId> delivered = new TreeMap<>();
         outboxes.all().forEach((address, outbox) -> {
             if (address.kind() == OutboxAddress.Kind.GROUP) {
                 delivered.put(address.name(), outbox.before(0));
             }
         });
-        return new MessagePositions(origin.identity(), delivered, new TreeMap<>(received));
+        return new MessageDeliveryPositions(origin.identity(), delivered, new TreeMap<>(received));
     }
 
     public synchronized long expiredKeyBytes(long nowMillis) {
@@ -397,19 +397,19 @@ public final class EffectState {
 
     /** Captures the state for a snapshot by copying references to the immutable effects. Applier thread only. */
     StateMachine.PinnedState pin() {
-        EffectOrigin pinnedOrigin = origin;
+        EffectSourceIdentity pinnedOrigin = origin;
         long mark = marks.current();
         long returnedCount = returned;
         Map<Long, EffectId> senders = new TreeMap<>(received);
-        Map<String, RecipientBinding> bindings = new TreeMap<>(outboxes.bindings);
-        List<SnapshotSection> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
+        Map<String, RecipientNameBinding> bindings = new TreeMap<>(outboxes.bindings);
+        List<EffectSnapshotSection> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
         int version = normalizing
                 ? NORMALIZING
                 : isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
-        SnapshotSection pinnedDigests = digests.pin();
-        EffectEntry.CloseGroup pinnedClosure = closure;
+        EffectSnapshotSection pinnedDigests = digests.pin();
+        EffectLogEntry.CloseGroup pinnedClosure = closure;
         return target -> {
-            DataOutputStream out = ChunkedSection.writeTo(target);
+            DataOutputStream out = ChunkedSnapshotSection.writeTo(target);
             out.writeByte(version);
             pinnedOrigin.write(out);
             out.writeLong(mark);
@@ -419,12 +419,12 @@ public final class EffectState {
                 out.writeLong(sender.getKey());
                 PendingEffect.writeId(sender.getValue(), out);
             }
-            for (SnapshotSection section : sections) {
+            for (EffectSnapshotSection section : sections) {
                 section.write(out);
             }
             if (version >= WITH_BINDINGS) {
                 out.writeInt(bindings.size());
-                for (Map.Entry<String, RecipientBinding> bound : bindings.entrySet()) {
+                for (Map.Entry<String, RecipientNameBinding> bound : bindings.entrySet()) {
                     out.writeUTF(bound.getKey());
                     out.writeLong(bound.getValue().cluster());
                     out.writeLong(bound.getValue().group());
@@ -442,16 +442,16 @@ public final class EffectState {
 
     /** Discards the effects, to free the heap before a snapshot is read. */
     synchronized void clear() {
-        outboxes = new Outboxes();
-        timers = new TimeOrderedEffects();
-        keys = new TimeOrderedEffects();
+        outboxes = new GroupOutboxRegistry();
+        timers = new DueTimeOrderedSet();
+        keys = new DueTimeOrderedSet();
         received.clear();
         appliedIndex = 0;
     }
 
     /** Reads a snapshot. The lock is not held while reading, because the node's loop needs it for the status. */
     void restore(InputStream source) throws IOException {
-        DataInputStream in = ChunkedSection.readFrom(source);
+        DataInputStream in = ChunkedSnapshotSection.readFrom(source);
         int version = in.readUnsignedByte();
         if (version < FIRST_VERSION || version > NORMALIZING) {
             throw new IOException(
@@ -459,7 +459,7 @@ public final class EffectState {
         }
         EffectState read = new EffectState();
         read.normalizing = version >= NORMALIZING;
-        read.origin = EffectOrigin.read(in);
+        read.origin = EffectSourceIdentity.read(in);
         read.marks = new BackupBarriers(in.readLong());
         read.returned = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
@@ -469,11 +469,11 @@ public final class EffectState {
         read.timers.read(in);
         read.keys.read(in);
         for (int left = version >= WITH_BINDINGS ? in.readInt() : 0; left > 0; left--) {
-            read.outboxes.bindings.put(in.readUTF(), new RecipientBinding(in.readLong(), in.readLong(), in.readLong()));
+            read.outboxes.bindings.put(in.readUTF(), new RecipientNameBinding(in.readLong(), in.readLong(), in.readLong()));
         }
         if (version >= WITH_DIGESTS) {
             read.digests.read(in);
-            read.closure = new EffectEntry.CloseGroup(in.readLong(), in.readLong());
+            read.closure = new EffectLogEntry.CloseGroup(in.readLong(), in.readLong());
         }
         if (in.read() >= 0) {
             throw new IOException("bytes follow the end of the snapshot's effects");

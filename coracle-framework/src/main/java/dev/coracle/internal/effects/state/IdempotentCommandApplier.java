@@ -7,7 +7,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.state.ClientSessionTable;
-import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.node.Failure;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +43,7 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
     }
 
     ClientSessionTable.Outcome apply(
-            EntryInfo entry, long term, EffectEntry.Keyed keyed, EffectHandler.Commands<R> commands) {
+            EntryInfo entry, long term, EffectLogEntry.Keyed keyed, EffectStateHandler.Commands<R> commands) {
         long nowMillis = EffectEntryApplier.millisOf(entry);
         String name = PendingEffect.nameOf(keyed.key());
         long fingerprint = fingerprint(keyed.command());

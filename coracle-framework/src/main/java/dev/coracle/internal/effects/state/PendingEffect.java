@@ -24,7 +24,7 @@ public record PendingEffect(EffectId id, long timeMillis, String name, byte[] pa
      */
     private static final int OVERHEAD_BYTES = 96;
 
-    /** The additional heap overhead of a named item: the name's objects, and the nodes of a {@link TimeOrderedEffects}. */
+    /** The additional heap overhead of a named item: the name's objects, and the nodes of a {@link DueTimeOrderedSet}. */
     private static final int NAMED_OVERHEAD_BYTES = 160;
 
     /**

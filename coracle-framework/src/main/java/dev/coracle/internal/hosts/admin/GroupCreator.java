@@ -5,15 +5,15 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupLayout;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupHostLayout;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.command.AwaitLeaderTask;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
-import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
+import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -43,7 +43,7 @@ public final class GroupCreator {
         /**
          * Returns this request with the shard count that the hosts declare for its name, if they declare a shard set.
          */
-        Request asDeclared(HostProfileSurvey answers) {
+        Request asDeclared(HostPlacementInfoSet answers) {
             int shards = answers.declarers(group.name()).values().stream()
                     .mapToInt(GroupDeclaration::shards)
                     .max()
@@ -55,7 +55,7 @@ public final class GroupCreator {
 
     private final CatalogueEditor editor;
     private final ReplicaSet replicas;
-    private final KnownGroupTypes types;
+    private final GroupTypeRegistry types;
     private final RandomGenerator random;
     private final AtomicInteger open = new AtomicInteger();
 
@@ -64,7 +64,7 @@ public final class GroupCreator {
 
     private boolean busy;
 
-    GroupCreator(CatalogueEditor editor, ReplicaSet replicas, KnownGroupTypes types, RandomGenerator random) {
+    GroupCreator(CatalogueEditor editor, ReplicaSet replicas, GroupTypeRegistry types, RandomGenerator random) {
         this.editor = editor;
         this.replicas = replicas;
         this.types = types;
@@ -111,9 +111,9 @@ public final class GroupCreator {
      * fails, submits the request as usual.
      */
     private void askExisting(Request request, int shard) {
-        List<GroupRow> rows = editor.state().all(request.group.name());
+        List<CatalogueGroupRecord> rows = editor.state().all(request.group.name());
         boolean fits = shard < rows.size() && rows.get(shard).traits().conflict(request.group.traits()) == null;
-        LeaderRoute route = fits ? replicas.routeTo(rows.get(shard)) : null;
+        LeaderRequestRouter route = fits ? replicas.routeTo(rows.get(shard)) : null;
         if (route == null) {
             submit(request, 0);
             return;
@@ -172,8 +172,8 @@ public final class GroupCreator {
 
     private void awaitLeader(Request request, CatalogueState state, int shard) {
         List<String> names = request.group.groupNames();
-        GroupRow row = state.group(names.get(shard));
-        LeaderRoute route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
+        CatalogueGroupRecord row = state.group(names.get(shard));
+        LeaderRequestRouter route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
         if (route == null) {
             submit(request, editor.timing().tickNanos() / 10);
             return;
@@ -206,10 +206,10 @@ public final class GroupCreator {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers) {
+        CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers) {
             PlacementPlanner planner = new PlacementPlanner(state, answers);
             Map<String, GroupDeclaration> added = new LinkedHashMap<>();
-            Map<String, GroupLayout> layouts = new TreeMap<>();
+            Map<String, GroupHostLayout> layouts = new TreeMap<>();
             int groups = 0;
             requests.replaceAll(request -> request.asDeclared(answers));
             for (Iterator<Request> each = requests.iterator(); each.hasNext(); ) {
@@ -221,7 +221,7 @@ public final class GroupCreator {
                         NewGroupPreconditions.requireRoom(
                                 state, (long) groups + group.groupNames().size());
                         int count = types.replicas().getOrDefault(group.traits().type(), 0);
-                        Map<String, GroupLayout> placed = new TreeMap<>();
+                        Map<String, GroupHostLayout> placed = new TreeMap<>();
                         group.groupNames()
                                 .forEach(name -> placed.put(
                                         name,

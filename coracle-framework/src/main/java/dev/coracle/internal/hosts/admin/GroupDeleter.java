@@ -6,9 +6,9 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -55,7 +55,7 @@ public final class GroupDeleter {
         private final long patienceNanos;
         private final long deadlineNanos;
         private final Reply<DeletionReport> reply;
-        private EffectDrain drain;
+        private GroupOutboxDrainer drain;
 
         /**
          * The ID of the group that the name first resolved to, or 0 until then. A later group with the same name is not
@@ -67,7 +67,7 @@ public final class GroupDeleter {
 
         Request(String name, long deadlineNanos, Reply<DeletionReport> reply) {
             this.deadlineNanos = deadlineNanos;
-            drain = new EffectDrain(editor, leaders, List.of(), deadlineNanos);
+            drain = new GroupOutboxDrainer(editor, leaders, List.of(), deadlineNanos);
             this.name = name;
             this.reply = reply;
             patienceNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
@@ -89,7 +89,7 @@ public final class GroupDeleter {
                             awaitStops(editor.timing().tickNanos() / 50);
                             return;
                         }
-                        drain = new EffectDrain(editor, leaders, state.all(name), deadlineNanos);
+                        drain = new GroupOutboxDrainer(editor, leaders, state.all(name), deadlineNanos);
                         drain.run(reply, this::log);
                     }));
         }
@@ -133,13 +133,13 @@ public final class GroupDeleter {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers) {
+        CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers) {
             if (GroupNames.isGroup(name) && !GroupNames.setOf(name).equals(name)) {
                 throw new IllegalArgumentException(
                         "name: \"" + name + "\" is a shard, and only its whole set can be deleted");
             }
             silent = answers.silent();
-            GroupRow first = state.first(GroupNames.require("name", name));
+            CatalogueGroupRecord first = state.first(GroupNames.require("name", name));
             if (first == null || (id != 0 && first.id() != id)) {
                 return null;
             }

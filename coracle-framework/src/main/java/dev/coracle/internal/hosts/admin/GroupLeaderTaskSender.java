@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Sends tasks from this host to the leaders of many groups, with limited concurrency. Used only on the root group's
  * worker.
  */
-record GroupLeaderTaskSender(CatalogueEditor editor, Function<GroupRow, @Nullable LeaderRoute> routes) {
+record GroupLeaderTaskSender(CatalogueEditor editor, Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes) {
     private static final int MAX_OPEN = 64;
 
     /**
@@ -29,7 +29,7 @@ record GroupLeaderTaskSender(CatalogueEditor editor, Function<GroupRow, @Nullabl
     private static final int MAX_ELECTION_TIMEOUTS = 5;
 
     /** A task for a group's leader, with the callbacks that receive its outcome on the worker. */
-    record Request<T>(GroupRow group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
+    record Request<T>(CatalogueGroupRecord group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
 
     /**
      * Sends all requests, and runs {@code next} when they have all completed, which is by the deadline at the latest.
@@ -73,7 +73,7 @@ record GroupLeaderTaskSender(CatalogueEditor editor, Function<GroupRow, @Nullabl
     }
 
     private <T> void send(Request<T> request, long deadlineNanos, Reply<T> reply) {
-        LeaderRoute route = routes.apply(request.group);
+        LeaderRequestRouter route = routes.apply(request.group);
         if (route != null) {
             new RetryingRequest<>(route, request.task, deadlineNanos, reply).begin();
         } else if (editor.state().group(request.group.name()) != null

@@ -9,12 +9,12 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.catalogue.SeedReplica;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.internal.local.GroupAddressBook;
@@ -73,7 +73,7 @@ public final class GroupRecoverer {
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
         editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
             Request request = new Request(group, dryRun);
-            GroupRow row = state.group(group);
+            CatalogueGroupRecord row = state.group(group);
             CompletableFuture<?>[] answers = (row == null ? List.<Long>of() : row.hosts())
                     .stream()
                             .map(each -> request.ask(each, Duration.ofNanos(Math.max(1, leftNanos / 5))))
@@ -120,8 +120,8 @@ public final class GroupRecoverer {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers) {
-            GroupRow row = state.require(group);
+        CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers) {
+            CatalogueGroupRecord row = state.require(group);
             if (plan != null && row.clusterId() == clusterId) {
                 return null;
             }
@@ -157,7 +157,7 @@ public final class GroupRecoverer {
             return new CatalogueCommand.Found(List.of(), List.of(founding(row, survivor)), 0);
         }
 
-        private long survivor(GroupRow row, List<Long> lost, HostProfileSurvey answers) {
+        private long survivor(CatalogueGroupRecord row, List<Long> lost, HostPlacementInfoSet answers) {
             if (answers.leaderOf(row) != 0) {
                 throw new IllegalArgumentException(
                         "\"" + group + "\" has a leader on " + MemberIds.nameOf(answers.leaderOf(row))
@@ -181,12 +181,12 @@ public final class GroupRecoverer {
          * Refuses the recovery if the remaining replicas may still form a majority. An unreachable replica always
          * counts as a voter, since the survivor's configuration may be stale.
          */
-        private void requireNoMajority(GroupRow row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
+        private void requireNoMajority(CatalogueGroupRecord row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
             List<Long> voters = best.voters().isEmpty() ? row.staying() : best.voters();
             List<Long> alive = row.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host())
                             && (voters.contains(replica.memberId()) || silent.contains(replica.host())))
-                    .map(ReplicaRow::host)
+                    .map(CatalogueReplicaRecord::host)
                     .toList();
             if (alive.size() > voters.size() / 2 && !(silent.isEmpty() && allLackMajority(row, lost))) {
                 throw new IllegalArgumentException("the replicas of \"" + group + "\" on the hosts " + alive
@@ -203,17 +203,17 @@ public final class GroupRecoverer {
          * happen during a replica move: if most of the old voters are lost, the new replicas cannot help, however many
          * of them are running.
          */
-        private boolean allLackMajority(GroupRow row, List<Long> lost) {
+        private boolean allLackMajority(CatalogueGroupRecord row, List<Long> lost) {
             List<Long> sound = row.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host()))
-                    .map(ReplicaRow::memberId)
+                    .map(CatalogueReplicaRecord::memberId)
                     .toList();
             return facts.entrySet().stream()
                     .allMatch(told ->
                             lost.contains(told.getKey()) || told.getValue().lacksMajority(sound));
         }
 
-        private GroupRestorePlan founding(GroupRow row, long survivor) {
+        private GroupRestorePlan founding(CatalogueGroupRecord row, long survivor) {
             long term = Math.max(
                     facts.values().stream()
                                     .mapToLong(ReplicaRecoveryInfo::highestTerm)
@@ -221,7 +221,7 @@ public final class GroupRecoverer {
                                     .orElseThrow()
                             + TERM_MARGIN,
                     editor.timing().clock().timeMillis());
-            SeedReplica seed = new SeedReplica(
+            RestoreSourceReplica seed = new RestoreSourceReplica(
                     Objects.requireNonNull(row.replicaOn(survivor)).key(), term);
             ReplicaAssignment assignment = row.assignment();
             long memberId = (row.additions() + 1L) << Integer.SIZE | survivor;

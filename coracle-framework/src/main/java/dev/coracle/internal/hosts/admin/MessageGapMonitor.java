@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.effects.GapReport;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Reply;
 import java.util.Objects;
@@ -93,7 +93,7 @@ public final class MessageGapMonitor {
         followed = state;
     }
 
-    private static boolean isNewlyRestored(@Nullable GroupRow old, @Nullable GroupRow row) {
+    private static boolean isNewlyRestored(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row) {
         return row != null && row.isRestored() && (old == null || old.clusterId() != row.clusterId());
     }
 

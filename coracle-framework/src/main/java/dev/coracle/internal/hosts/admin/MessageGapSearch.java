@@ -5,11 +5,11 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.GapReport;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.effects.leader.EffectAdminTask;
 import dev.coracle.internal.effects.leader.EffectQueryTask;
-import dev.coracle.internal.effects.state.MessagePositions;
+import dev.coracle.internal.effects.state.MessageDeliveryPositions;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.rpc.RpcCalls;
 import java.util.ArrayList;
@@ -33,13 +33,13 @@ import java.util.stream.Collectors;
 final class MessageGapSearch {
     private final GroupLeaderTaskSender leaders;
     private final CatalogueState catalogue;
-    private final Predicate<GroupRow> isRestored;
-    private final Map<String, MessagePositions> positions = new TreeMap<>();
+    private final Predicate<CatalogueGroupRecord> isRestored;
+    private final Map<String, MessageDeliveryPositions> positions = new TreeMap<>();
     private final Set<Gap> gaps =
             new TreeSet<>(Comparator.comparing(Gap::sender).thenComparing(Gap::recipient));
     private final Map<String, String> problems = new TreeMap<>();
 
-    MessageGapSearch(GroupLeaderTaskSender leaders, CatalogueState catalogue, Predicate<GroupRow> isRestored) {
+    MessageGapSearch(GroupLeaderTaskSender leaders, CatalogueState catalogue, Predicate<CatalogueGroupRecord> isRestored) {
         this.leaders = leaders;
         this.catalogue = catalogue;
         this.isRestored = isRestored;
@@ -56,14 +56,14 @@ final class MessageGapSearch {
 
     private boolean hasGoneGroups() {
         Set<Long> living =
-                positions.values().stream().map(MessagePositions::identity).collect(Collectors.toSet());
+                positions.values().stream().map(MessageDeliveryPositions::identity).collect(Collectors.toSet());
         return positions.values().stream()
                 .anyMatch(known -> catalogue.deleted() > 0
                         || (problems.isEmpty()
                                 && !living.containsAll(known.received().keySet())));
     }
 
-    private List<GroupLeaderTaskSender.Request<MessagePositions>> inquiries() {
+    private List<GroupLeaderTaskSender.Request<MessageDeliveryPositions>> inquiries() {
         if (catalogue.groups().values().stream().noneMatch(isRestored)) {
             return List.of();
         }
@@ -99,8 +99,8 @@ final class MessageGapSearch {
         return requests;
     }
 
-    private boolean isDoubtful(String sender, MessagePositions sent, String recipient) {
-        MessagePositions other = positions.get(recipient);
+    private boolean isDoubtful(String sender, MessageDeliveryPositions sent, String recipient) {
+        MessageDeliveryPositions other = positions.get(recipient);
         return other != null
                 && (isRestored(sender) || isRestored(recipient))
                 && !sent.delivered()
@@ -136,6 +136,6 @@ final class MessageGapSearch {
                         group,
                         RpcCalls.isUnknownKind(task.kind(), failure.text())
                                 ? "its leader is older than level 8"
-                                : ReplicaRow.namingHosts(failure.text())));
+                                : CatalogueReplicaRecord.namingHosts(failure.text())));
     }
 }

@@ -4,9 +4,9 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
-import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 
 /**
  * The precondition checks for creating or restoring a group. A failed check throws an {@link IllegalArgumentException}
@@ -15,8 +15,8 @@ import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
 final class NewGroupPreconditions {
     private NewGroupPreconditions() {}
 
-    static GroupTraits traitsOf(String type, KnownGroupTypes types) {
-        GroupTraits traits = types.traitsOf(GroupNames.require("type", type));
+    static ImmutableGroupProperties traitsOf(String type, GroupTypeRegistry types) {
+        ImmutableGroupProperties traits = types.traitsOf(GroupNames.require("type", type));
         if (traits == null) {
             throw new IllegalArgumentException("type: \"" + type + "\" is not among the host's types, which are "
                     + types.replicas().keySet() + ". Register it with RaftHostBuilder.type");
@@ -28,7 +28,7 @@ final class NewGroupPreconditions {
      * Checks that a new group matches the catalogue and every host's declarations. A host would stop if a group
      * contradicted its declaration.
      */
-    static void requireAgreement(GroupDeclaration wanted, CatalogueState state, HostProfileSurvey answers) {
+    static void requireAgreement(GroupDeclaration wanted, CatalogueState state, HostPlacementInfoSet answers) {
         String conflict = state.conflict(wanted);
         if (conflict != null) {
             throw new IllegalArgumentException("\"" + wanted.name()

@@ -3,13 +3,13 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.internal.membership.RemoveMemberTask;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -37,9 +37,9 @@ public final class ReplicaRepair {
         Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
         editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
-            GroupRow row = state.group(group);
-            ReplicaRow replica = row == null ? null : row.replicaOn(host);
-            LeaderRoute route = row == null ? null : replicas.routeTo(row);
+            CatalogueGroupRecord row = state.group(group);
+            CatalogueReplicaRecord replica = row == null ? null : row.replicaOn(host);
+            LeaderRequestRouter route = row == null ? null : replicas.routeTo(row);
             ReplicaSlot slot = replicas.slot(group);
             if (row == null || replica == null || route == null || slot == null) {
                 reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " has no replica of that group"));
@@ -65,7 +65,7 @@ public final class ReplicaRepair {
         }));
     }
 
-    private static @Nullable String refusal(ReplicaSlot slot, GroupRow row) {
+    private static @Nullable String refusal(ReplicaSlot slot, CatalogueGroupRecord row) {
         if (slot.status().whyStopped() == null && !slot.status().withholdsEffects()) {
             return "has not stopped. To replace one that runs, move it, or close it first";
         } else if (slot.lacksType()) {
@@ -76,8 +76,8 @@ public final class ReplicaRepair {
         return null;
     }
 
-    private void awaitForgotten(String group, ReplicaRow replica, long deadlineNanos, Reply<VoidResult> reply) {
-        GroupRow row = editor.state().group(group);
+    private void awaitForgotten(String group, CatalogueReplicaRecord replica, long deadlineNanos, Reply<VoidResult> reply) {
+        CatalogueGroupRecord row = editor.state().group(group);
         if (row == null || row.replicas().stream().noneMatch(each -> each.key() == replica.key())) {
             reply.done(VoidResult.DONE);
         } else if (deadlineNanos - editor.timing().nanoTime() > 0) {

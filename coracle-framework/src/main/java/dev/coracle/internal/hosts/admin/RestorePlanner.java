@@ -8,12 +8,12 @@ import dev.coracle.internal.catalogue.CatalogueCommand.Found;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.SeedReplica;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
-import dev.coracle.internal.hosts.replicas.KnownGroupTypes;
+import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Reply;
 import java.util.HashMap;
@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RestorePlanner {
     private final CatalogueEditor editor;
-    private final KnownGroupTypes types;
+    private final GroupTypeRegistry types;
     private final RandomGenerator random;
 
-    RestorePlanner(CatalogueEditor editor, KnownGroupTypes types, RandomGenerator random) {
+    RestorePlanner(CatalogueEditor editor, GroupTypeRegistry types, RandomGenerator random) {
         this.editor = editor;
         this.types = types;
         this.random = random;
@@ -58,7 +58,7 @@ public final class RestorePlanner {
                 ReplyCallbacks.onDone(reply, state -> reply.done(Objects.requireNonNull(plan.get()))));
     }
 
-    private Found plan(RestoreStep.Request request, CatalogueState state, HostProfileSurvey answers) {
+    private Found plan(RestoreStep.Request request, CatalogueState state, HostPlacementInfoSet answers) {
         List<GroupDeclaration> declarations = request.declarations().stream()
                 .map(wanted -> new GroupDeclaration(
                         wanted.name(),
@@ -67,7 +67,7 @@ public final class RestorePlanner {
                         0))
                 .toList();
         Set<String> groups = Set.copyOf(request.groups());
-        List<GroupRow> replaced = request.groups().stream()
+        List<CatalogueGroupRecord> replaced = request.groups().stream()
                 .flatMap(group -> Stream.ofNullable(state.group(group)))
                 .toList();
         if (!replaced.isEmpty() && !request.replaces()) {
@@ -82,7 +82,7 @@ public final class RestorePlanner {
             int replicas = types.replicas().getOrDefault(declared.traits().type(), 0);
             for (String group :
                     declared.groupNames().stream().filter(groups::contains).toList()) {
-                GroupRow old = state.group(group);
+                CatalogueGroupRecord old = state.group(group);
                 long host = planner.placeNow(group, declared.traits().type(), replicas)
                         .assignment()
                         .leader();
@@ -96,7 +96,7 @@ public final class RestorePlanner {
                                 old == null ? 0 : old.clusterId(),
                                 ClusterIds.restored(random.nextLong()),
                                 key << Integer.SIZE | host,
-                                new SeedReplica(key, 0),
+                                new RestoreSourceReplica(key, 0),
                                 replicas));
             }
         }
@@ -112,7 +112,7 @@ public final class RestorePlanner {
     }
 
     private static void requirePossible(
-            GroupDeclaration declared, Set<String> groups, CatalogueState state, HostProfileSurvey answers) {
+            GroupDeclaration declared, Set<String> groups, CatalogueState state, HostPlacementInfoSet answers) {
         NewGroupPreconditions.requireAgreement(declared, state, answers);
         if (!state.deletions().awaited(declared.name()).isEmpty()) {
             throw new IllegalArgumentException(NewGroupPreconditions.notFree(declared.name(), state));
@@ -130,7 +130,7 @@ public final class RestorePlanner {
      * Checks that a group's unreachable replicas cannot form a majority. They would not learn that the restore has
      * replaced them, and could otherwise keep the old group running.
      */
-    private static void requireReachable(GroupRow row, HostProfileSurvey answers) {
+    private static void requireReachable(CatalogueGroupRecord row, HostPlacementInfoSet answers) {
         List<Long> silent =
                 row.hosts().stream().filter(answers.silent()::contains).toList();
         if (silent.size() > Math.max(0, row.staying().size() - 1) / 2) {
@@ -150,7 +150,7 @@ public final class RestorePlanner {
                         return null;
                     }
                     for (GroupRestorePlan founding : plan.foundings()) {
-                        GroupRow row = state.group(founding.group());
+                        CatalogueGroupRecord row = state.group(founding.group());
                         if (!founding.fits(row) || !state.hosts().contains(founding.host())) {
                             throw new IllegalArgumentException("\"" + founding.group()
                                     + "\" or its host has changed during the restore; repeat it");
@@ -165,7 +165,7 @@ public final class RestorePlanner {
                 ReplyCallbacks.withoutResult(reply));
     }
 
-    private static boolean isDone(GroupRestorePlan founding, @Nullable GroupRow row) {
+    private static boolean isDone(GroupRestorePlan founding, @Nullable CatalogueGroupRecord row) {
         return row != null && row.clusterId() == founding.clusterId();
     }
 }

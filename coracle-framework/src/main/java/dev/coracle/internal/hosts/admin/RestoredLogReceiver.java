@@ -4,14 +4,14 @@ import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.backup.RestoredDigests;
-import dev.coracle.internal.backup.RestoredLog;
+import dev.coracle.internal.backup.BackupDigestRangeFinder;
+import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
@@ -49,7 +49,7 @@ public final class RestoredLogReceiver {
     /** A restored log that is being written, or is waiting to be listed in the catalogue. */
     private static final class Stage {
         final LogStore log;
-        final RestoredDigests agreed = new RestoredDigests();
+        final BackupDigestRangeFinder agreed = new BackupDigestRangeFinder();
         long renewedNanos;
         int pieces;
         SnapshotStore.@Nullable Sink sink;
@@ -163,7 +163,7 @@ public final class RestoredLogReceiver {
                 stage.sink().commit();
                 stage.sink().close();
                 stage.sink = null;
-                RestoredLog.beginAt(stage.snapshot, stage.log);
+                RestoredLogSummary.beginAt(stage.snapshot, stage.log);
             }
             case ENTRIES -> {
                 while (in.hasMore()) {
@@ -207,7 +207,7 @@ public final class RestoredLogReceiver {
 
     private void await(String group, long clusterId, Reply<VoidResult> reply) {
         editor.catchUp(editor.timing().requestDeadlineNanos(), ReplyCallbacks.onDone(reply, state -> {
-            GroupRow row = state.group(group);
+            CatalogueGroupRecord row = state.group(group);
             ReplicaSlot slot = replicas.slot(group);
             if (row == null || slot == null || row.clusterId() != clusterId) {
                 reply.failed(ReplyCallbacks.refused("it has been deleted or replaced again"));

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
@@ -61,8 +61,8 @@ public final class SurvivingReplicaVerifier {
     public CompletableFuture<ReplicaRecoveryInfo> factsOf(String group, long waitNanos) {
         ReplicaSlot slot = replicas.slot(group);
         ReplicaRecoveryInfo facts = slot == null ? ReplicaRecoveryInfo.NONE : slot.facts();
-        GroupRow row = slot == null ? null : slot.row();
-        ReplicaRow replica = row == null ? null : row.replicaOn(host);
+        CatalogueGroupRecord row = slot == null ? null : slot.row();
+        CatalogueReplicaRecord replica = row == null ? null : row.replicaOn(host);
         if (slot == null || replica == null || facts.mayBeDamaged()) {
             return CompletableFuture.completedFuture(facts);
         }

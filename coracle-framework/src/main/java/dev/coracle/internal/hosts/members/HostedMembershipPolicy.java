@@ -4,9 +4,9 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.request.LeaderMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.state.Membership;
@@ -37,7 +37,7 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
-        GroupRow row = catalogue.state().group(group);
+        CatalogueGroupRecord row = catalogue.state().group(group);
         return row != null
                         && row.clusterId() == clusterId
                         && row.staying().contains(id)
@@ -53,8 +53,8 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      * Returns whether a group's catalogue row lists all of the group's current voters. If not, the row is stale, and
      * may still list a replica that has since been replaced.
      */
-    private static boolean listsAll(GroupRow row, List<Long> voters) {
-        return row.replicas().stream().map(ReplicaRow::memberId).toList().containsAll(voters);
+    private static boolean listsAll(CatalogueGroupRecord row, List<Long> voters) {
+        return row.replicas().stream().map(CatalogueReplicaRecord::memberId).toList().containsAll(voters);
     }
 
     /**
@@ -68,18 +68,18 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     @Override
     public long yieldingVoter(LeaderTaskContext local, ConfState current) {
         CatalogueState state = catalogue.state();
-        GroupRow row = state.group(group);
+        CatalogueGroupRecord row = state.group(group);
         ReplicaAssignment assignment = row == null ? null : row.assignment();
         if (row == null || assignment == null || current.voters().size() < Math.max(3, assignment.minVoters())) {
             return 0;
         }
         return row.replicas().stream()
                 .filter(replica -> replica.leaving() && current.voters().contains(replica.memberId()))
-                .max(Comparator.<ReplicaRow, Boolean>comparing(
+                .max(Comparator.<CatalogueReplicaRecord, Boolean>comparing(
                                 replica -> !state.hosts().contains(replica.host()))
                         .thenComparing(replica -> local.contacts().addressOf(replica.memberId()) == null)
                         .thenComparingLong(replica -> local.contacts().silentNanos(replica.memberId())))
-                .map(ReplicaRow::memberId)
+                .map(CatalogueReplicaRecord::memberId)
                 .orElse(0L);
     }
 

@@ -38,11 +38,11 @@ public final class LeaderBalanceAggregator {
         this.reply = reply;
     }
 
-    public void balance(List<HostedMembership> groups, long deadlineNanos) {
+    public void balance(List<HostedMembershipProtocol> groups, long deadlineNanos) {
         if (parts == 0) {
             reply.done(0);
         }
-        for (HostedMembership group : groups) {
+        for (HostedMembershipProtocol group : groups) {
             group.balance(
                     deadlineNanos,
                     ReplyCallbacks.of(

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import java.util.List;
  * @param hasArrived whether the target of a move is a voter, and no replica remains to be removed
  */
 record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
-    static MembershipChangePlan of(GroupRow row, Membership members, long leader) {
+    static MembershipChangePlan of(CatalogueGroupRecord row, Membership members, long leader) {
         ConfState configuration = members.configuration();
         if (configuration.isJoint()) {
             // Do nothing: source and target are swapping roles, and the leader leaves the joint configuration
@@ -34,7 +34,7 @@ record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long
         boolean allVote = configuration.voters().containsAll(row.staying());
         ReplicaAssignment assignment = row.assignment();
         boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());
-        for (ReplicaRow replica : row.replicas()) {
+        for (CatalogueReplicaRecord replica : row.replicas()) {
             long id = replica.memberId();
             if (members.table().removed().contains(id)) {
                 removedKeys.add(replica.key());

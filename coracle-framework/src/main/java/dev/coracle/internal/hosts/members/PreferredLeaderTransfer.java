@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.members;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.membership.TransferLeadershipTask;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
@@ -22,7 +22,7 @@ import java.util.List;
  * @param reply receives whether the leadership moved
  */
 record PreferredLeaderTransfer(
-        LeaderTaskContext local, LeaderRoute route, List<Long> candidates, long deadlineNanos, Reply<Boolean> reply) {
+        LeaderTaskContext local, LeaderRequestRouter route, List<Long> candidates, long deadlineNanos, Reply<Boolean> reply) {
     void begin() {
         // If this replica is the only candidate, this read also shows that it keeps up.
         long readDeadlineNanos =

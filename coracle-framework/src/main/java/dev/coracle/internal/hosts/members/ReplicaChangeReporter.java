@@ -6,9 +6,9 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
 import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.command.ProposeTask;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.NativeLogFormat;
@@ -25,7 +25,7 @@ import java.util.function.Function;
  * reports of all groups, with one command in flight at a time.
  */
 public final class ReplicaChangeReporter {
-    private final LeaderRoute root;
+    private final LeaderRequestRouter root;
     private final World.Worker worker;
     private final MemberTiming timing;
 
@@ -37,7 +37,7 @@ public final class ReplicaChangeReporter {
 
     private boolean sending;
 
-    public ReplicaChangeReporter(LeaderRoute root, World.Worker worker, MemberTiming timing) {
+    public ReplicaChangeReporter(LeaderRequestRouter root, World.Worker worker, MemberTiming timing) {
         this.root = root;
         this.worker = worker;
         this.timing = timing;
@@ -47,7 +47,7 @@ public final class ReplicaChangeReporter {
      * Reports to the catalogue the replica removals, and any replica move, that the given plan shows as complete.
      * Retries until the report is committed. Thread-safe.
      */
-    void add(GroupRow row, MembershipChangePlan plan) {
+    void add(CatalogueGroupRecord row, MembershipChangePlan plan) {
         if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {
             return;
         }

@@ -12,7 +12,7 @@ import java.util.TreeSet;
 
 /**
  * A host's capacity, replica sizes and move progress. Hosts of release 4d560711 do not report this part of a
- * {@link HostProfile}.
+ * {@link HostPlacementInfo}.
  *
  * @param sizes the sizes of the running replicas, by group ID
  * @param arrivals the replicas that are being moved to the host and do not vote yet, by group ID

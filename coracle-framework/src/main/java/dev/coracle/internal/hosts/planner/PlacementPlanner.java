@@ -4,10 +4,10 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupLayout;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.GroupHostLayout;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,9 +45,9 @@ public final class PlacementPlanner {
     private static final int MOVES_PER_HOST = 2;
 
     private final CatalogueState state;
-    private final HostProfileSurvey survey;
-    private final FailedMoves failures;
-    private final HostLoads loads;
+    private final HostPlacementInfoSet survey;
+    private final FailedReplicaMoveIndex failures;
+    private final HostLoadRanking loads;
     private final List<Rearrange.Step> steps = new ArrayList<>();
     private final List<String> obstacles = new ArrayList<>();
     private final Map<String, String> reasons = new HashMap<>();
@@ -57,19 +57,19 @@ public final class PlacementPlanner {
      * The hosts' free capacity, or null until it is first needed. It is computed lazily because that visits all groups,
      * which would slow down every group creation.
      */
-    private @Nullable FreeCapacity rooms;
+    private @Nullable HostFreeCapacityCalculator rooms;
 
     /**
      * The groups that may be moved to improve the balance, by group type. These are the groups that have all their
      * replicas, and have no move in progress or planned. The groups that have been moved most often come last.
      */
-    private final Map<String, List<GroupRow>> movable = new TreeMap<>();
+    private final Map<String, List<CatalogueGroupRecord>> movable = new TreeMap<>();
 
-    public PlacementPlanner(CatalogueState state, HostProfileSurvey survey) {
+    public PlacementPlanner(CatalogueState state, HostPlacementInfoSet survey) {
         this.state = state;
         this.survey = survey;
-        failures = new FailedMoves(survey);
-        loads = new HostLoads(state, survey);
+        failures = new FailedReplicaMoveIndex(survey);
+        loads = new HostLoadRanking(state, survey);
     }
 
     /** Returns the voting hosts that can take a replica of the given type. */
@@ -90,9 +90,9 @@ public final class PlacementPlanner {
         return refusal;
     }
 
-    private FreeCapacity rooms() {
+    private HostFreeCapacityCalculator rooms() {
         if (rooms == null) {
-            rooms = new FreeCapacity(state, survey);
+            rooms = new HostFreeCapacityCalculator(state, survey);
         }
         return rooms;
     }
@@ -101,7 +101,7 @@ public final class PlacementPlanner {
      * Returns why a host cannot take a replica of a group, or null if it can. Unlike {@link #refusal}, also checks the
      * group's size.
      */
-    private @Nullable String refusalOf(GroupRow row, long host) {
+    private @Nullable String refusalOf(CatalogueGroupRecord row, long host) {
         String refusal = refusal(host, row.traits().type());
         lacksHeap |= !rooms().fitsHeap(row, host);
         return refusal != null || rooms().fits(row, host) ? refusal : rooms().shortage(row, host);
@@ -112,8 +112,8 @@ public final class PlacementPlanner {
      * {@link #refusalOf}, a recently failed move to that host prevents the move. Moves that an operator requests skip
      * this extra check.
      */
-    private @Nullable String hindrance(GroupRow row, long host) {
-        FailedMove failure = failures.barring(row, host);
+    private @Nullable String hindrance(CatalogueGroupRecord row, long host) {
+        FailedReplicaMove failure = failures.barring(row, host);
         return failure == null ? refusalOf(row, host) : failure.describe();
     }
 
@@ -146,7 +146,7 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException if no host can take a replica, or the hosts become full
      */
-    public Map<String, GroupLayout> place(GroupDeclaration declared, int replicas) {
+    public Map<String, GroupHostLayout> place(GroupDeclaration declared, int replicas) {
         return place(
                 declared.groupNames(),
                 declared.traits().type(),
@@ -162,7 +162,7 @@ public final class PlacementPlanner {
      *     is used
      * @throws IllegalArgumentException if too few hosts can take the group
      */
-    public GroupLayout placeNow(String group, String type, int replicas) {
+    public GroupHostLayout placeNow(String group, String type, int replicas) {
         int wanted = replicas == 0
                 ? state.hosts().size()
                 : Math.min(replicas, state.hosts().size());
@@ -181,8 +181,8 @@ public final class PlacementPlanner {
         return new IllegalArgumentException("too few hosts can take \"" + group + "\": " + refusals(type, List.of()));
     }
 
-    private Map<String, GroupLayout> place(List<String> groups, String type, int replicas, int needed) {
-        Map<String, GroupLayout> layouts = new LinkedHashMap<>();
+    private Map<String, GroupHostLayout> place(List<String> groups, String type, int replicas, int needed) {
+        Map<String, GroupHostLayout> layouts = new LinkedHashMap<>();
         for (String name : groups) {
             List<Long> hosts = new ArrayList<>();
             for (int i = 0; i < replicas; i++) {
@@ -202,7 +202,7 @@ public final class PlacementPlanner {
                     .forEach(hosts::add);
             loads.add(type, hosts, leader, 1);
             int minVoters = Math.min(replicas, state.hosts().size());
-            layouts.put(name, new GroupLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, 0)));
+            layouts.put(name, new GroupHostLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, 0)));
         }
         return layouts;
     }
@@ -212,7 +212,7 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException with the reason if the move is not possible
      */
-    public Rearrange.Step move(GroupRow row, long from, long to) {
+    public Rearrange.Step move(CatalogueGroupRecord row, long from, long to) {
         ReplicaAssignment assignment = row.assignment();
         List<Long> hosts = row.hosts(false);
         String refusal;
@@ -242,7 +242,7 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException if the group has no move to undo
      */
-    public Rearrange.Step cancel(GroupRow row) {
+    public Rearrange.Step cancel(CatalogueGroupRecord row) {
         if (row.target() != 0) {
             undo(row);
         }
@@ -261,7 +261,7 @@ public final class PlacementPlanner {
      * @throws IllegalArgumentException if a replica fits on no other host
      */
     public void requireRoomFor(List<Long> drained) {
-        for (GroupRow row : byUrgency()) {
+        for (CatalogueGroupRecord row : byUrgency()) {
             List<Long> hosts = new ArrayList<>(keepers(row));
             while (row.assignment() != null && hosts.size() < replicasOf(row)) {
                 Optional<Long> target = bestTarget(row, hosts, replicasOf(row), host -> refusalOf(row, host) == null);
@@ -286,12 +286,12 @@ public final class PlacementPlanner {
      * Returns all groups, with those that need another replica first. Among those, groups with fewer replicas come
      * first, then groups with fewer failed moves, and then larger groups.
      */
-    private List<GroupRow> byUrgency() {
-        Map<Boolean, List<GroupRow>> needy = state.groups().values().stream()
-                .sorted(Comparator.comparingInt(GroupRow::additions).thenComparingLong(GroupRow::id))
+    private List<CatalogueGroupRecord> byUrgency() {
+        Map<Boolean, List<CatalogueGroupRecord>> needy = state.groups().values().stream()
+                .sorted(Comparator.comparingInt(CatalogueGroupRecord::additions).thenComparingLong(CatalogueGroupRecord::id))
                 .collect(Collectors.partitioningBy(
                         row -> row.assignment() != null && keepers(row).size() < replicasOf(row)));
-        Comparator<GroupRow> order = Comparator.<GroupRow, Boolean>comparing(row -> !missesCopy(row))
+        Comparator<CatalogueGroupRecord> order = Comparator.<CatalogueGroupRecord, Boolean>comparing(row -> !missesCopy(row))
                 .thenComparingInt(row -> survey.copies(row, state.hosts()))
                 .thenComparingInt(row -> failures.of(row).size())
                 .thenComparingLong(row -> -survey.sizeOf(row).bytes());
@@ -301,7 +301,7 @@ public final class PlacementPlanner {
                 .toList();
     }
 
-    private boolean missesCopy(GroupRow row) {
+    private boolean missesCopy(CatalogueGroupRecord row) {
         return survey.missesCopy(row, state.hosts());
     }
 
@@ -311,8 +311,8 @@ public final class PlacementPlanner {
      */
     public PlacementPlan plan(Map<Long, String> failed) {
         Map<String, Optional<Integer>> agreed = new HashMap<>();
-        List<GroupRow> rows = byUrgency();
-        for (GroupRow row : rows) {
+        List<CatalogueGroupRecord> rows = byUrgency();
+        for (CatalogueGroupRecord row : rows) {
             ReplicaAssignment assignment = row.assignment();
             int replicas = agreed.computeIfAbsent(
                             row.traits().type(), type -> survey.agreedReplicas(state.hosts(), type))
@@ -350,7 +350,7 @@ public final class PlacementPlanner {
      * replicas are running, since an election is then under way. Also returns false for a group with too few replicas,
      * which {@link #mend} reports.
      */
-    private boolean isMovedWithoutLeader(GroupRow row, int replicas) {
+    private boolean isMovedWithoutLeader(CatalogueGroupRecord row, int replicas) {
         return row.assignment() != null
                 && (row.target() != 0
                         || (!row.hosts(true).isEmpty() && keepers(row).size() >= replicas))
@@ -365,11 +365,11 @@ public final class PlacementPlanner {
                         : survey.members().contains(host) ? " no longer votes" : " was removed");
     }
 
-    private boolean mayKeep(long host, GroupRow row) {
+    private boolean mayKeep(long host, CatalogueGroupRecord row) {
         return state.hosts().contains(host) && !survey.lacks(host, row.traits().type());
     }
 
-    private List<Long> keepers(GroupRow row) {
+    private List<Long> keepers(CatalogueGroupRecord row) {
         return row.hosts(false).stream().filter(host -> mayKeep(host, row)).toList();
     }
 
@@ -377,16 +377,16 @@ public final class PlacementPlanner {
      * Extends a list of hosts to the wanted replica count with non-voting hosts that still run a replica of the group.
      * Such a replica is thus kept until it can be replaced, and a replica on a lost host is removed instead.
      */
-    private List<Long> filledUp(List<Long> hosts, GroupRow row, int replicas) {
+    private List<Long> filledUp(List<Long> hosts, CatalogueGroupRecord row, int replicas) {
         Stream<Long> running = row.replicas().stream()
-                .map(ReplicaRow::host)
+                .map(CatalogueReplicaRecord::host)
                 .filter(host -> !state.hosts().contains(host) && survey.runs(host, row))
                 .sorted(Comparator.comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas)));
         return Stream.concat(hosts.stream(), running.limit(Math.max(0, replicas - hosts.size())))
                 .toList();
     }
 
-    private void undo(GroupRow row) {
+    private void undo(CatalogueGroupRecord row) {
         int replicas = replicasOf(row);
         List<Long> hosts = Stream.concat(
                         row.hosts(false).stream().filter(host -> host != row.target()),
@@ -402,7 +402,7 @@ public final class PlacementPlanner {
         add(row, hosts.isEmpty() ? row.hosts(true) : hosts, replicas, 0);
     }
 
-    private void mend(GroupRow row, int replicas) {
+    private void mend(CatalogueGroupRecord row, int replicas) {
         String type = row.traits().type();
         List<Long> hosts = keepers(row);
         boolean hasLeader = survey.leaderOf(row) != 0;
@@ -437,7 +437,7 @@ public final class PlacementPlanner {
         }
     }
 
-    private String whyNoLeader(GroupRow row) {
+    private String whyNoLeader(CatalogueGroupRecord row) {
         List<Long> lacking = row.hosts().stream()
                 .filter(host -> survey.lacks(host, row.traits().type()))
                 .toList();
@@ -446,7 +446,7 @@ public final class PlacementPlanner {
                 + "If its majority is lost, see `cluster recover-group`";
     }
 
-    private boolean allRun(List<Long> hosts, GroupRow row) {
+    private boolean allRun(List<Long> hosts, CatalogueGroupRecord row) {
         return hosts.stream().allMatch(host -> survey.runs(host, row));
     }
 
@@ -454,7 +454,7 @@ public final class PlacementPlanner {
      * Returns the hosts to keep when a group has too many replicas. If too few of its replicas are running, all hosts
      * are kept.
      */
-    private List<Long> withoutSurplus(GroupRow row, List<Long> hosts, int replicas) {
+    private List<Long> withoutSurplus(CatalogueGroupRecord row, List<Long> hosts, int replicas) {
         List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
         while (kept.size() > replicas) {
             List<Long> current = kept;
@@ -475,7 +475,7 @@ public final class PlacementPlanner {
         return takers(type).stream().filter(host -> !hosts.contains(host)).min(bestFirst(hosts, type, replicas));
     }
 
-    private Optional<Long> bestTarget(GroupRow row, List<Long> hosts, int replicas, Predicate<Long> takes) {
+    private Optional<Long> bestTarget(CatalogueGroupRecord row, List<Long> hosts, int replicas, Predicate<Long> takes) {
         return state.hosts().stream()
                 .filter(host -> !hosts.contains(host))
                 .sorted(Comparator.<Long>comparingInt(host -> failures.rank(row, host))
@@ -491,22 +491,22 @@ public final class PlacementPlanner {
 
     // ---- zones and evenness
 
-    private static int replicasOf(GroupRow row) {
+    private static int replicasOf(CatalogueGroupRecord row) {
         return Objects.requireNonNull(row.assignment()).replicas();
     }
 
-    /** Returns how much a move would change a group's {@link HostLoads#zoneExcess}. */
-    private int zoneCost(GroupRow row, long from, long to) {
+    /** Returns how much a move would change a group's {@link HostLoadRanking#zoneExcess}. */
+    private int zoneCost(CatalogueGroupRecord row, long from, long to) {
         List<Long> hosts = row.hosts(false);
         return loads.zoneExcess(with(without(hosts, from), to), replicasOf(row))
                 - loads.zoneExcess(hosts, replicasOf(row));
     }
 
-    private void spreadOverZones(String type, List<GroupRow> rows) {
+    private void spreadOverZones(String type, List<CatalogueGroupRecord> rows) {
         rows.removeIf(row -> loads.zoneExcess(row.hosts(false), replicasOf(row)) > 0 && moveToOtherZone(row, type));
     }
 
-    private boolean moveToOtherZone(GroupRow row, String type) {
+    private boolean moveToOtherZone(CatalogueGroupRecord row, String type) {
         for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
             Optional<Long> from = row.hosts(false).stream()
                     .filter(host -> row.replicaOn(to) == null && zoneCost(row, host, to) < 0)
@@ -519,19 +519,19 @@ public final class PlacementPlanner {
         return false;
     }
 
-    private void evenOut(String type, List<GroupRow> rows) {
+    private void evenOut(String type, List<CatalogueGroupRecord> rows) {
         for (boolean moved = true; moved; ) {
             moved = moveFromFullestToEmptiest(type, rows);
         }
     }
 
-    private boolean moveFromFullestToEmptiest(String type, List<GroupRow> rows) {
+    private boolean moveFromFullestToEmptiest(String type, List<CatalogueGroupRecord> rows) {
         List<Long> sources = state.hosts().stream()
                 .sorted(loads.emptiestFirst(type).reversed())
                 .toList();
         for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
             for (long from : sources) {
-                Optional<GroupRow> chosen = loads.evensOut(type, from, to)
+                Optional<CatalogueGroupRecord> chosen = loads.evensOut(type, from, to)
                         ? rows.stream()
                                 .filter(row -> row.replicaOn(from) != null
                                         && row.replicaOn(to) == null
@@ -549,7 +549,7 @@ public final class PlacementPlanner {
         return false;
     }
 
-    private boolean mayMove(GroupRow row, long to) {
+    private boolean mayMove(CatalogueGroupRecord row, long to) {
         return failures.barring(row, to) == null && rooms().fits(row, to);
     }
 
@@ -557,10 +557,10 @@ public final class PlacementPlanner {
      * Adds an explanation to the plan for each group that should move to a host, but cannot because a move there has
      * failed recently.
      */
-    private void noteBarredMoves(String type, List<GroupRow> rows) {
+    private void noteBarredMoves(String type, List<CatalogueGroupRecord> rows) {
         for (long to : takers(type)) {
-            for (GroupRow row : rows) {
-                FailedMove failure = failures.barring(row, to);
+            for (CatalogueGroupRecord row : rows) {
+                FailedReplicaMove failure = failures.barring(row, to);
                 if (failure != null
                         && row.replicaOn(to) == null
                         && row.hosts().stream()
@@ -576,8 +576,8 @@ public final class PlacementPlanner {
         if (survey.agreedLeaderZone(state.hosts()).isEmpty()) {
             return;
         }
-        List<GroupRow> rows = movable.values().stream().flatMap(List::stream).toList();
-        for (GroupRow row : rows) {
+        List<CatalogueGroupRecord> rows = movable.values().stream().flatMap(List::stream).toList();
+        for (CatalogueGroupRecord row : rows) {
             long current = row.leaderHost();
             long best = loads.bestLeader(row.hosts(false));
             if (loads.isOutsideLeaderZone(current) != loads.isOutsideLeaderZone(best)
@@ -596,19 +596,19 @@ public final class PlacementPlanner {
      * Looks for a chain of leadership transfers from the host {@code first} to a host that leads at least two fewer
      * groups. A chain is needed to balance two hosts that have no group in common.
      */
-    private void passLeadershipAlong(long first, List<GroupRow> rows) {
-        Map<Long, GroupRow> reachedBy = new HashMap<>();
+    private void passLeadershipAlong(long first, List<CatalogueGroupRecord> rows) {
+        Map<Long, CatalogueGroupRecord> reachedBy = new HashMap<>();
         Deque<Long> open = new ArrayDeque<>(List.of(first));
         for (Long host = open.poll(); host != null; host = open.poll()) {
             if (loads.leaders(first) - loads.leaders(host) >= 2) {
                 long next = host;
-                for (GroupRow row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
+                for (CatalogueGroupRecord row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
                     add(row, row.hosts(false), replicasOf(row), 0, next);
                     next = row.leaderHost();
                 }
                 return;
             }
-            for (GroupRow row : rows) {
+            for (CatalogueGroupRecord row : rows) {
                 for (long other : row.leaderHost() == host ? row.hosts(false) : List.<Long>of()) {
                     if (other != first
                             && loads.isOutsideLeaderZone(other) == loads.isOutsideLeaderZone(first)
@@ -622,29 +622,29 @@ public final class PlacementPlanner {
 
     // ---- steps
 
-    private void addMove(GroupRow row, long from, long to, String reason) {
+    private void addMove(CatalogueGroupRecord row, long from, long to, String reason) {
         reasons.put(row.name(), reason);
         add(row, with(without(row.hosts(false), from), to), replicasOf(row), to);
     }
 
     /** Adds a step unless the group already has that layout or would have no host. Returns whether a step was added. */
-    private boolean add(GroupRow row, List<Long> hosts, int replicas, long target) {
+    private boolean add(CatalogueGroupRecord row, List<Long> hosts, int replicas, long target) {
         long leader = row.leaderHost();
         return !hosts.isEmpty()
                 && add(row, hosts, replicas, target, hosts.contains(leader) ? leader : loads.bestLeader(hosts));
     }
 
-    private boolean add(GroupRow row, List<Long> hosts, int replicas, long target, long leader) {
+    private boolean add(CatalogueGroupRecord row, List<Long> hosts, int replicas, long target, long leader) {
         // A replica on a non-voting host still counts toward the group's minimum number of voters until that host is
         // removed. The exception is an unreachable host whose replica already has a replacement.
         long waiting = row.replicas().stream()
-                .map(ReplicaRow::host)
+                .map(CatalogueReplicaRecord::host)
                 .filter(host -> survey.members().contains(host)
                         && !state.hosts().contains(host)
                         && (target == 0 || survey.answers(host)))
                 .count();
         int minVoters = (int) Math.min(replicas, state.hosts().size() + waiting);
-        GroupLayout next = new GroupLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
+        GroupHostLayout next = new GroupHostLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
         if (next.hosts().equals(row.hosts(false)) && next.assignment().equals(row.assignment())) {
             return false;
         }
@@ -672,7 +672,7 @@ public final class PlacementPlanner {
      * Returns how much a move counts toward the target host's limit on concurrent moves. A move that has failed before
      * uses up the whole limit, because a concurrent move may have caused that failure.
      */
-    private int share(GroupRow row, long target) {
+    private int share(CatalogueGroupRecord row, long target) {
         return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;
     }
 
@@ -695,7 +695,7 @@ public final class PlacementPlanner {
         List<Rearrange.Step> later = new ArrayList<>();
         for (int i = 0; i < steps.size(); i++) {
             Rearrange.Step step = steps.get(i);
-            GroupRow row = step.expected();
+            CatalogueGroupRecord row = step.expected();
             long target = step.layout().assignment().target();
             boolean waits = (copying && i >= needed)
                     || (state.paused() && !missesCopy(row) && !failed.contains(row.id()))

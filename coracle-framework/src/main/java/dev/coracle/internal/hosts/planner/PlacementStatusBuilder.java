@@ -5,7 +5,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.status.DefaultPlacementDetails;
 import dev.coracle.node.text.Phrase;
@@ -18,13 +18,13 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Builds the placement status for operators from the catalogue, the hosts' profiles and the plan. */
-public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey survey, PlacementPlan plan) {
+public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet survey, PlacementPlan plan) {
     /**
      * Returns the placement status. The messages in {@code doubts} are listed first among the reasons why groups are
      * not placed as they should be.
      */
-    public PlacementStatus status(List<String> doubts, Function<GroupRow, Duration> ageOfMove) {
-        FailedMoves failures = new FailedMoves(survey);
+    public PlacementStatus status(List<String> doubts, Function<CatalogueGroupRecord, Duration> ageOfMove) {
+        FailedReplicaMoveIndex failures = new FailedReplicaMoveIndex(survey);
         return new PlacementStatus(
                 state.paused(),
                 survey.members().stream().map(id -> host(id, failures)).toList(),
@@ -38,14 +38,14 @@ public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey sur
                 details(ageOfMove, failures));
     }
 
-    private PlacementDetails details(Function<GroupRow, Duration> ageOfMove, FailedMoves failures) {
+    private PlacementDetails details(Function<CatalogueGroupRecord, Duration> ageOfMove, FailedReplicaMoveIndex failures) {
         Map<Long, PlacementDetails.Room> rooms = new HashMap<>();
         survey.profiles()
                 .forEach((id, profile) -> rooms.put(id, profile.figures().room()));
         rooms.values().removeIf(HostResourceReport.UNKNOWN.room()::equals);
         Map<String, PlacementDetails.Size> sizes = new HashMap<>();
         Map<String, PlacementDetails.Progress> progress = new HashMap<>();
-        for (GroupRow row : state.groups().values()) {
+        for (CatalogueGroupRecord row : state.groups().values()) {
             survey.reportedSize(row).ifPresent(size -> sizes.put(row.name(), size));
             if (row.target() != 0) {
                 progress.put(
@@ -54,11 +54,11 @@ public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey sur
                                 receivedBytes(row), ageOfMove.apply(row), lastFailure(row, failures.of(row))));
             }
         }
-        ZoneRisks zones = new ZoneRisks(state, survey);
+        ZoneFailureRiskAnalyzer zones = new ZoneFailureRiskAnalyzer(state, survey);
         return new DefaultPlacementDetails(rooms, sizes, progress, zones.atRisk(), zones.warnings());
     }
 
-    private long receivedBytes(GroupRow row) {
+    private long receivedBytes(CatalogueGroupRecord row) {
         HostResourceReport.Arrival arrival = survey.arrivalOf(row);
         if (arrival == null) {
             return survey.figuresOf(row.target()).sizes().containsKey(row.id())
@@ -68,7 +68,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey sur
         return arrival.bytes();
     }
 
-    private String lastFailure(GroupRow row, List<FailedMove> earlier) {
+    private String lastFailure(CatalogueGroupRecord row, List<FailedReplicaMove> earlier) {
         String trouble = survey.troubleOfMove(row);
         HostResourceReport.Arrival arrival = survey.arrivalOf(row);
         if (trouble != null) {
@@ -82,7 +82,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey sur
                 .orElse("");
     }
 
-    private boolean waitsForPause(GroupRow row) {
+    private boolean waitsForPause(CatalogueGroupRecord row) {
         return state.paused() && !survey.missesCopy(row, state.hosts());
     }
 
@@ -95,7 +95,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey sur
         if (waiting > 0) {
             obstacles.add("moves are paused, and " + waiting + " groups wait for that to end");
         }
-        for (GroupRow row : state.groups().values()) {
+        for (CatalogueGroupRecord row : state.groups().values()) {
             String trouble = survey.troubleOfMove(row);
             if (row.assignment() != null && row.hosts().stream().noneMatch(survey::answers)) {
                 obstacles.add("no host of \"" + row.name() + "\" answers; they are " + row.hosts()
@@ -128,9 +128,9 @@ public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey sur
         return obstacles;
     }
 
-    private PlacementStatus.Host host(long id, FailedMoves failures) {
+    private PlacementStatus.Host host(long id, FailedReplicaMoveIndex failures) {
         String silence = survey.older().contains(id) ? "it " + Phrase.OLDER_HOST.words() : Phrase.HOST_SILENT.words();
-        HostProfile profile = survey.profiles().get(id);
+        HostPlacementInfo profile = survey.profiles().get(id);
         String problem = profile == null ? silence : profile.shortage();
         if (problem.isEmpty() && !state.hosts().contains(id)) {
             problem = "it does not vote";
@@ -147,7 +147,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostProfileSurvey sur
                 problem);
     }
 
-    private PlacementStatus.Group group(GroupRow row) {
+    private PlacementStatus.Group group(CatalogueGroupRecord row) {
         ReplicaAssignment assignment = row.assignment();
         return new PlacementStatus.Group(
                 row.name(), assignment == null ? 0 : assignment.replicas(), row.hosts(), survey.leaderOf(row));

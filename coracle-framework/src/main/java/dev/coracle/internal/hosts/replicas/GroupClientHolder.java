@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * is kept for as long as the host knows the group. Thread-safe.
  */
 public final class GroupClientHolder {
-    private final AtomicReference<@Nullable LeaderRoute> route = new AtomicReference<>();
+    private final AtomicReference<@Nullable LeaderRequestRouter> route = new AtomicReference<>();
     private final AtomicReference<@Nullable Object> client = new AtomicReference<>();
 
     /** Returns the route for the host's own requests to the group's leader, creating it if necessary. */
-    LeaderRoute route(Supplier<LeaderRoute> newRoute) {
+    LeaderRequestRouter route(Supplier<LeaderRequestRouter> newRoute) {
         return once(route, newRoute);
     }
 

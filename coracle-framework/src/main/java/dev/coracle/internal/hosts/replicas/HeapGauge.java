@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.World;
-import dev.coracle.internal.hosts.planner.FreeCapacity;
+import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 
 /**
  * Measures a host's heap. Only {@link #isFull} excludes garbage, so it is the only method on which a decision to refuse
@@ -35,7 +35,7 @@ public record HeapGauge(World.Threads threads) {
      */
     boolean isFull() {
         long usedBytes = usedBytes();
-        if (!exceeds(usedBytes, FreeCapacity.MAX_HEAP_PERCENT)
+        if (!exceeds(usedBytes, HostFreeCapacityCalculator.MAX_HEAP_PERCENT)
                 || !(exceeds(usedBytes, URGENT_PERCENT) || seemsFull())) {
             return false;
         }
@@ -44,7 +44,7 @@ public record HeapGauge(World.Threads threads) {
     }
 
     private boolean seemsFull() {
-        return exceeds(liveBytes(), FreeCapacity.MAX_HEAP_PERCENT);
+        return exceeds(liveBytes(), HostFreeCapacityCalculator.MAX_HEAP_PERCENT);
     }
 
     private boolean exceeds(long bytes, int percent) {

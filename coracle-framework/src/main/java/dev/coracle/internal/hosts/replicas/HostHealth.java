@@ -8,11 +8,11 @@ import dev.coracle.Usage;
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.hosts.root.HostPlacementServices;
-import dev.coracle.internal.hosts.root.LostReplicaReadinessGate;
-import dev.coracle.internal.hosts.root.ReplicaSurvey;
+import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
+import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.HostedGroupsStatus;
@@ -47,15 +47,15 @@ public final class HostHealth implements HostedGroupsStatus {
     private static final String SERVES_ALONE = Phrase.GROUPS_SERVE_ALONE.words()
             + ". No host can join, and no group can be created, deleted or moved, until a majority of the hosts runs";
 
-    private static final ReplicaSurvey.Answers NO_ANSWERS = new ReplicaSurvey.Answers(Map.of());
+    private static final ReplicaReportCollector.Answers NO_ANSWERS = new ReplicaReportCollector.Answers(Map.of());
 
     private final long host;
     private final Supplier<CatalogueState> catalogue;
-    private final LostReplicaReadinessGate copies;
+    private final ReplacementHostReadinessGate copies;
     private final HostPlacementServices placement;
     private final ReplicaSet replicas;
     private final ReplicaStatusCollector reports;
-    private final ReplicaSurvey survey;
+    private final ReplicaReportCollector survey;
     private final MemberTiming timing;
     private final HostStartupReadiness readiness;
     private volatile ReplicaStatusSummary latest;
@@ -65,7 +65,7 @@ public final class HostHealth implements HostedGroupsStatus {
      * The other hosts' latest reports on their replicas. They are collected only while this host is starting and needs
      * them to decide whether it is ready. Otherwise this field holds no reports.
      */
-    private volatile ReplicaSurvey.Answers otherHosts = NO_ANSWERS;
+    private volatile ReplicaReportCollector.Answers otherHosts = NO_ANSWERS;
 
     /**
      * Creates the health view of a host.
@@ -75,11 +75,11 @@ public final class HostHealth implements HostedGroupsStatus {
     public HostHealth(
             long host,
             Supplier<CatalogueState> catalogue,
-            LostReplicaReadinessGate copies,
+            ReplacementHostReadinessGate copies,
             HostPlacementServices placement,
             ReplicaSet replicas,
             ReplicaStatusCollector reports,
-            ReplicaSurvey survey,
+            ReplicaReportCollector survey,
             MemberTiming timing,
             long patienceNanos) {
         this.host = host;
@@ -125,12 +125,12 @@ public final class HostHealth implements HostedGroupsStatus {
         }
     }
 
-    private Stream<Long> otherHostsOf(GroupRow row) {
+    private Stream<Long> otherHostsOf(CatalogueGroupRecord row) {
         return row.hosts().stream().filter(other -> other != host);
     }
 
     private List<Optional<GroupStatus>> otherReplicas(String group) {
-        GroupRow row = catalogue.get().group(group);
+        CatalogueGroupRecord row = catalogue.get().group(group);
         if (row == null) {
             return List.of();
         }
@@ -204,11 +204,11 @@ public final class HostHealth implements HostedGroupsStatus {
     }
 
     private boolean isAwaited(GroupStatus group, CatalogueState state) {
-        GroupRow row = state.group(group.name());
+        CatalogueGroupRecord row = state.group(group.name());
         if (row == null) {
             return state.hosts().contains(host) && !placement.declarers().othersLack(group.type());
         }
-        ReplicaRow replica = row.replicaOn(host);
+        CatalogueReplicaRecord replica = row.replicaOn(host);
         ReplicaSlot slot = replicas.slot(group.name());
         if (replica == null || slot == null || slot.isIdleByChoice()) {
             return false;

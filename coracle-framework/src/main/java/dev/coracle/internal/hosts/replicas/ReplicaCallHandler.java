@@ -5,7 +5,7 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupCallDispatcher;
 import dev.coracle.internal.request.CodecTaskQueue;
-import dev.coracle.internal.request.TaskCodec;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -54,12 +54,12 @@ public final class ReplicaCallHandler implements CallHandler {
     public void handle(long from, int kind, byte[] request, Responder responder) {
         CallKind call = CallKind.of(kind);
         if (call.needsSettledReplica() && inTransit.getAsBoolean()) {
-            responder.answer(TaskCodec.failure(
+            responder.answer(LeaderTaskCodec.failure(
                     new Failure(Failure.Kind.NOT_LEADER, node.leader(), "the replica there is being moved")));
         } else if (call.isCommand()) {
             queue.add(new Command(from, kind, request, responder));
         } else if (from == RawNode.NONE && call.changesMembers()) {
-            responder.answer(TaskCodec.failure(ReplyCallbacks.refused(MEMBERS_FOLLOW_HOSTS)));
+            responder.answer(LeaderTaskCodec.failure(ReplyCallbacks.refused(MEMBERS_FOLLOW_HOSTS)));
         } else {
             group.handle(from, kind, request, responder);
         }
@@ -90,7 +90,7 @@ public final class ReplicaCallHandler implements CallHandler {
         @Override
         public void abandon() {
             responder.answer(
-                    TaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.OVERLOADED, CodecTaskQueue.BLOCKED)));
+                    LeaderTaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.OVERLOADED, CodecTaskQueue.BLOCKED)));
         }
     }
 }

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.backup.LastBackupTracker;
-import dev.coracle.internal.base.GroupIdentity;
-import dev.coracle.internal.effects.leader.RecipientDirectory;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.LateBoundNetwork;
@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
  */
 record ReplicaContext(
         GroupContext root,
-        GroupIdentity identity,
+        GroupMemberIdentity identity,
         DialectRules dialect,
         Supplier<MembershipProtocol> assembled,
         RandomGenerator random,
@@ -36,8 +36,8 @@ record ReplicaContext(
         GroupAddressBook contacts,
         LateBoundNetwork network,
         ResultDecoder results,
-        ReplicaVersions versions,
-        RecipientDirectory recipients)
+        HostedGroupVersionRequirements versions,
+        MessageRecipientLookup recipients)
         implements GroupContext {
     @Override
     public MembershipProtocol protocol() {

@@ -5,15 +5,15 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKinds;
+import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.GroupIdentity;
+import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.effects.leader.RecipientDirectory;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.hosts.members.HostedMembership;
+import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.root.HostPlacementServices;
 import dev.coracle.internal.local.LateBoundNetwork;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -21,27 +21,27 @@ import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.member.NodeStarter;
+import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.CodecTaskQueue;
-import dev.coracle.internal.request.ForeignLeaderForwarder;
-import dev.coracle.internal.request.LeaderRoute;
-import dev.coracle.internal.request.ParkedRequests;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.request.RequestTraces;
+import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
-import dev.coracle.internal.route.RemoteRoute;
-import dev.coracle.internal.route.SenderContext;
-import dev.coracle.internal.settings.ClusterEntryId;
+import dev.coracle.internal.route.RemoteRequestRouter;
+import dev.coracle.internal.route.RequestSenderContext;
+import dev.coracle.internal.settings.ClusterLogEntryId;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
-import dev.coracle.internal.settings.HostBudgets;
+import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.NativeLogFormat;
-import dev.coracle.internal.version.VersionGate;
+import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.ByteBudget;
@@ -63,7 +63,7 @@ public final class ReplicaFactory {
 
     private final MemberConfiguration<?, ?, ?> host;
     private final GroupContext root;
-    private final VersionGate rootGate;
+    private final CommandVersionGate rootGate;
     private final MemberLifecycle rootLifecycle;
     private final RequestTimer timer;
     private final Clock clock;
@@ -72,7 +72,7 @@ public final class ReplicaFactory {
     private final SharedReplicaFiles files;
     private final HeapGauge heap;
     private final World.Pools pools;
-    private final HostBudgets budgets;
+    private final HostResourceBudgets budgets;
     private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
 
     /** The other hosts, shared by this host's clients for all groups. */
@@ -103,7 +103,7 @@ public final class ReplicaFactory {
             SharedReplicaFiles files,
             HeapGauge heap,
             World.Pools pools,
-            HostBudgets budgets,
+            HostResourceBudgets budgets,
             Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
         this.host = host;
         this.network = network;
@@ -124,7 +124,7 @@ public final class ReplicaFactory {
         World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
         peers = new MonitoredPeerRegistry(
-                SenderContext.of(
+                RequestSenderContext.of(
                         rootGroup.node(), timer, rootResources.timing, host.repeatLostQueries, shared.codecs()),
                 network);
         guard.protect(rootGroup.callbacks());
@@ -158,7 +158,7 @@ public final class ReplicaFactory {
      * is not an error, because a joining host may learn of the group later.
      */
     void warnOfStraySkips(CatalogueState state) {
-        for (ClusterEntryId entry : host.skippedEntries) {
+        for (ClusterLogEntryId entry : host.skippedEntries) {
             if (state.groups().values().stream().noneMatch(row -> row.clusterId() == entry.clusterId())) {
                 LOG.warn(
                         "{}: {} names no group that this host has recorded; compare it with the error",
@@ -173,11 +173,11 @@ public final class ReplicaFactory {
      * reason.
      */
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
-            GroupRow row,
-            ReplicaRow placed,
+            CatalogueGroupRecord row,
+            CatalogueReplicaRecord placed,
             MemberConfiguration<C, R, S> settings,
             GroupThreads threads,
-            RecipientDirectory recipients,
+            MessageRecipientLookup recipients,
             BooleanSupplier inTransit) {
         settings.applied = pools.observe(
                 new World.Replica(
@@ -204,12 +204,12 @@ public final class ReplicaFactory {
                     () -> Objects.requireNonNull(assembled.get()));
             GroupEngine<C, R, S> engine =
                     new GroupEngine<>(settings, resources, new RaftNodeHolder(placed.memberId(), lifecycle), context);
-            HostedMembership protocol = placement.protocol(row, engine, resources);
+            HostedMembershipProtocol protocol = placement.protocol(row, engine, resources);
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
-            if (IncomingReplicaGuard.isNeeded(row, placed, files)) {
-                IncomingReplicaGuard arrival =
-                        new IncomingReplicaGuard(placed, settings.isOnDisk(), lifecycle, heap, files);
+            if (IncomingReplicaCapacityGuard.isNeeded(row, placed, files)) {
+                IncomingReplicaCapacityGuard arrival =
+                        new IncomingReplicaCapacityGuard(placed, settings.isOnDisk(), lifecycle, heap, files);
                 engine.replica().footprint().setListener(arrival);
                 engine.transfers().reception().onStep(arrival::checkDisk);
             }
@@ -220,7 +220,7 @@ public final class ReplicaFactory {
                 var unused = lifecycle.stopped().thenRun(share::close);
                 engine.replica().onSessions(new SessionTrimmer(engine.node(), share, resources.timing)::onChange);
             }
-            NodeStarter nodeStart = engine.prepare();
+            RaftNodeStarter nodeStart = engine.prepare();
             engine.replica()
                     .begin(
                             Membership.requiring(CompatibilityVersion.ofHosts(settings.isOnDisk())),
@@ -259,58 +259,58 @@ public final class ReplicaFactory {
     }
 
     private ReplicaContext newContext(
-            GroupRow row,
-            ReplicaRow placed,
+            CatalogueGroupRecord row,
+            CatalogueReplicaRecord placed,
             MemberConfiguration<?, ?, ?> settings,
             ReplicaStorage storage,
             CodecTaskQueue queue,
-            RecipientDirectory recipients,
+            MessageRecipientLookup recipients,
             Supplier<MembershipProtocol> protocol) {
-        GroupIdentity hosts = root.identity();
+        GroupMemberIdentity hosts = root.identity();
         LateBoundNetwork view = new LateBoundNetwork();
         return new ReplicaContext(
                 root,
-                new GroupIdentity(
+                new GroupMemberIdentity(
                         Dialect.NATIVE,
                         row.clusterId(),
                         hosts.clusterName(),
-                        ClusterKinds.moreSpecific(settings.kind, row.traits().kind()),
+                        ClusterKindMatcher.moreSpecific(settings.kind, row.traits().kind()),
                         placed.memberId(),
                         hosts.incarnation()),
                 new GroupContext.DialectRules(
-                        NativeLogFormat.INSTANCE, placement.rules(row), ForeignLeaderForwarder.NONE),
+                        NativeLogFormat.INSTANCE, placement.rules(row), ThirdPartyLeaderForwarder.NONE),
                 protocol,
                 newRandom(),
                 storage,
                 new ReplicaAddressBook(root.contacts(), row),
                 view,
                 ResultDecoder.in(queue, clock),
-                new ReplicaVersions(settings.version(), root.versions(), rootGate),
+                new HostedGroupVersionRequirements(settings.version(), root.versions(), rootGate),
                 recipients);
     }
 
     /** Creates a route from this host to a group's leader. */
-    LeaderRoute newRoute(ReplicaSlot slot, RaftNodeHolder rootNode) {
-        ParkedRequests parked = new ParkedRequests();
-        return new RemoteRoute(
+    LeaderRequestRouter newRoute(ReplicaSlot slot, RaftNodeHolder rootNode) {
+        RequestRetryQueue parked = new RequestRetryQueue();
+        return new RemoteRequestRouter(
                 peers.sender,
-                new LocalClientLocator(slot, rootNode.id(), root.contacts(), peers, parked),
+                new HostClientLeaderLocator(slot, rootNode.id(), root.contacts(), peers, parked),
                 parked,
                 ResultDecoder.in(slot.threads().queue(), clock),
-                RemoteRoute.Limit.NONE);
+                RemoteRequestRouter.Limit.NONE);
     }
 
     /** Creates the components of this host's client for a group. */
-    LocalClient newClient(ReplicaSlot slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
-        LeaderRoute route = newRoute(slot, rootNode);
-        return new LocalClient(
+    HostLocalGroupClient newClient(ReplicaSlot slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
+        LeaderRequestRouter route = newRoute(slot, rootNode);
+        return new HostLocalGroupClient(
                 new PendingRequestTracker(
-                        new LocalClientRequestOrigin(route, slot, rootNode),
+                        new HostClientRequestContext(route, slot, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),
                         host.budgets.openPending(type.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                         host.requestTimeout,
-                        new RequestTraces(type.requestObserverOr(host.requestObserver), slot.name())),
-                VersionGate.ofClient(route, () -> 0),
+                        new RequestTraceFactory(type.requestObserverOr(host.requestObserver), slot.name())),
+                CommandVersionGate.ofClient(route, () -> 0),
                 newRandom().nextLong());
     }
 

@@ -6,15 +6,15 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.DeletedGroups;
+import dev.coracle.internal.catalogue.DeletedGroupRecords;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.PendingGroupDeletion;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.node.StorageException;
@@ -43,8 +43,8 @@ public final class ReplicaSet {
     private final RaftNodeHolder root;
     private final ReplicaFactory factory;
     private final SharedReplicaFiles files;
-    private final HostRecipients recipients;
-    private final KnownGroupTypes types;
+    private final HostedMessageRecipientLookup recipients;
+    private final GroupTypeRegistry types;
     private final Consumer<Dropped.Stop> reports;
 
     /**
@@ -76,7 +76,7 @@ public final class ReplicaSet {
             RaftNodeHolder root,
             ReplicaFactory factory,
             SharedReplicaFiles files,
-            KnownGroupTypes types,
+            GroupTypeRegistry types,
             CatalogueEditor editor,
             Consumer<Dropped.Stop> reports) {
         this.root = root;
@@ -84,7 +84,7 @@ public final class ReplicaSet {
         this.files = files;
         this.types = types;
         this.reports = reports;
-        recipients = new HostRecipients(
+        recipients = new HostedMessageRecipientLookup(
                 this::routeTo,
                 factory::clusterId,
                 types,
@@ -119,8 +119,8 @@ public final class ReplicaSet {
         recipients.follow(state);
         Map<Long, CompletableFuture<List<Long>>> downs = new HashMap<>();
         for (String name : state.groups().changedSince(before.groups())) {
-            GroupRow old = before.group(name);
-            GroupRow row = state.group(name);
+            CatalogueGroupRecord old = before.group(name);
+            CatalogueGroupRecord row = state.group(name);
             if (old != null && (row == null || row.id() != old.id())) {
                 downs.put(old.id(), end(old));
             }
@@ -143,14 +143,14 @@ public final class ReplicaSet {
      * Removes a deleted group from this set and stops its replica. The future completes when the replica is down, with
      * the voters that it last knew.
      */
-    private CompletableFuture<List<Long>> end(GroupRow deleted) {
+    private CompletableFuture<List<Long>> end(CatalogueGroupRecord deleted) {
         ReplicaSlot slot = Objects.requireNonNull(slots.remove(deleted.name()));
         ending.put(deleted.id(), slot);
         var unused = slot.delete().thenRun(() -> ending.remove(deleted.id()));
         return slot.down();
     }
 
-    private void follow(String name, @Nullable GroupRow row) {
+    private void follow(String name, @Nullable CatalogueGroupRecord row) {
         ReplicaSlot slot = slots.get(name);
         ReplicaStartSettings declared = types.plans().get(name);
         if (slot == null && (row != null || declared != null)) {
@@ -170,7 +170,7 @@ public final class ReplicaSet {
      * Reports to the catalogue when this host's replicas of deleted groups have stopped. A replica that has not run
      * since this host started is reported immediately.
      */
-    private void reportDrops(DeletedGroups deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
+    private void reportDrops(DeletedGroupRecords deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();
         for (PendingGroupDeletion deletion : deletions.pending().values()) {
             long id = deletion.row().id();
@@ -187,9 +187,9 @@ public final class ReplicaSet {
      * Returns this host's route to a group's leader, or null if the host has not processed the group's row yet, or the
      * group is deleted.
      */
-    public @Nullable LeaderRoute routeTo(GroupRow group) {
+    public @Nullable LeaderRequestRouter routeTo(CatalogueGroupRecord group) {
         ReplicaSlot slot = slots.get(group.name());
-        GroupRow row = slot == null ? null : slot.row();
+        CatalogueGroupRecord row = slot == null ? null : slot.row();
         return slot == null || row == null || row.id() != group.id()
                 ? null
                 : slot.clients().route(() -> factory.newRoute(slot, root));
@@ -215,7 +215,7 @@ public final class ReplicaSet {
      */
     public @Nullable ReplicaSlot slot(String name, long id) {
         ReplicaSlot slot = slots.get(name);
-        GroupRow row = slot == null ? null : slot.row();
+        CatalogueGroupRecord row = slot == null ? null : slot.row();
         return row != null && row.id() == id ? slot : null;
     }
 
@@ -264,8 +264,8 @@ public final class ReplicaSet {
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
         ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
-        GroupRow row = slot == null ? null : slot.row();
-        ReplicaRow replica = row == null ? null : row.replicaOn(root.id());
+        CatalogueGroupRecord row = slot == null ? null : slot.row();
+        CatalogueReplicaRecord replica = row == null ? null : row.replicaOn(root.id());
         return engine == null
                         || replica == null
                         || replica.memberId() != engine.node().id()
@@ -274,7 +274,7 @@ public final class ReplicaSet {
     }
 
     /** Creates the components of this host's client for a group. */
-    public LocalClient newClient(ReplicaSlot slot, GroupTypeSettings<?, ?, ?> type) {
+    public HostLocalGroupClient newClient(ReplicaSlot slot, GroupTypeSettings<?, ?, ?> type) {
         return factory.newClient(slot, type.template(), root);
     }
 

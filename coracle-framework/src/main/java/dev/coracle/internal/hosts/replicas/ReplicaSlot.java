@@ -6,12 +6,12 @@ import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.effects.leader.RecipientDirectory;
-import dev.coracle.internal.effects.state.EffectOrigin;
-import dev.coracle.internal.hosts.root.GroupTypeSurvey;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.effects.leader.MessageRecipientLookup;
+import dev.coracle.internal.effects.state.EffectSourceIdentity;
+import dev.coracle.internal.hosts.root.SupportedGroupTypesQuery;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -40,7 +40,7 @@ public final class ReplicaSlot {
     private final long host;
     private final ReplicaFactory factory;
     private final SharedReplicaFiles files;
-    private final RecipientDirectory recipients;
+    private final MessageRecipientLookup recipients;
     private final GroupThreads threads;
     private final World.Worker worker;
     private final GroupClientHolder clients = new GroupClientHolder();
@@ -49,7 +49,7 @@ public final class ReplicaSlot {
     private final @Nullable ReplicaStartSettings plan;
 
     /** The group's catalogue row, or null until the catalogue has the group. */
-    private volatile @Nullable GroupRow row;
+    private volatile @Nullable CatalogueGroupRecord row;
 
     /** The state of the replica. Modified only on the worker. */
     private volatile ReplicaSlotState state = new ReplicaSlotState.Vacant();
@@ -84,7 +84,7 @@ public final class ReplicaSlot {
             @Nullable ReplicaStartSettings plan,
             ReplicaFactory factory,
             SharedReplicaFiles files,
-            RecipientDirectory recipients) {
+            MessageRecipientLookup recipients) {
         this.name = name;
         this.host = host;
         this.plan = plan;
@@ -97,7 +97,7 @@ public final class ReplicaSlot {
     }
 
     /** Updates the replica to match the group's row. Called with each catalogue state that has the group. */
-    void follow(GroupRow current) {
+    void follow(CatalogueGroupRecord current) {
         if (!current.equals(row)) {
             row = current;
             worker.execute(this::update);
@@ -116,10 +116,10 @@ public final class ReplicaSlot {
     }
 
     private void update() {
-        GroupRow current = Objects.requireNonNull(row);
+        CatalogueGroupRecord current = Objects.requireNonNull(row);
         boolean ends = deleted;
-        ReplicaRow wanted = ends ? null : current.replicaOn(host);
-        ReplicaRow old = state.placed();
+        CatalogueReplicaRecord wanted = ends ? null : current.replicaOn(host);
+        CatalogueReplicaRecord old = state.placed();
         if (old != null && (wanted == null || wanted.memberId() != old.memberId()) && !maybeEnd(old, wanted, ends)) {
             return;
         }
@@ -145,7 +145,7 @@ public final class ReplicaSlot {
         }
     }
 
-    private ReplicaSlotState firstState(GroupRow current, ReplicaRow wanted) {
+    private ReplicaSlotState firstState(CatalogueGroupRecord current, CatalogueReplicaRecord wanted) {
         return current.isMoving(host) && files.loadingMark(wanted.key()).exists()
                 ? new ReplicaSlotState.GivenUp(
                         wanted,
@@ -158,7 +158,7 @@ public final class ReplicaSlot {
      * true. Otherwise schedules another update and returns false. The files are kept if a recovery restarts the group
      * from them.
      */
-    private boolean maybeEnd(ReplicaRow old, @Nullable ReplicaRow successor, boolean ends) {
+    private boolean maybeEnd(CatalogueReplicaRecord old, @Nullable CatalogueReplicaRecord successor, boolean ends) {
         StartedReplica last = state.started();
         if (last != null) {
             String reason = ends
@@ -188,15 +188,15 @@ public final class ReplicaSlot {
         return true;
     }
 
-    private synchronized void drop(ReplicaRow replica) {
+    private synchronized void drop(CatalogueReplicaRecord replica) {
         if (!closed) {
             files.drop(replica.key());
         }
     }
 
-    private void start(GroupRow current, ReplicaRow wanted) {
+    private void start(CatalogueGroupRecord current, CatalogueReplicaRecord wanted) {
         if (plan == null) {
-            state = state.withProblem(GroupTypeSurvey.MISSING_TYPE + " \""
+            state = state.withProblem(SupportedGroupTypesQuery.MISSING_TYPE + " \""
                     + current.traits().type() + "\". Declare the group, and start the host again; its files are kept");
             return;
         }
@@ -214,7 +214,7 @@ public final class ReplicaSlot {
             return;
         }
         String conflict =
-                current.traits().conflict(new GroupTraits(plan.type().name(), settings.kind, settings.isOnDisk()));
+                current.traits().conflict(new ImmutableGroupProperties(plan.type().name(), settings.kind, settings.isOnDisk()));
         if (conflict != null) {
             refuse("the group " + conflict, null);
             return;
@@ -232,7 +232,7 @@ public final class ReplicaSlot {
     }
 
     private void onStopped(StartedReplica replica, StopReason reason) {
-        if (reason.cause() instanceof IncomingReplicaGuard.NoRoomException) {
+        if (reason.cause() instanceof IncomingReplicaCapacityGuard.NoRoomException) {
             var unused =
                     replica.storage().released().thenRun(() -> worker.execute(() -> release(replica, reason.text())));
         } else if (replica.lifecycle().suspectsFiles() && FailureAdvice.isTemporary(reason.cause())) {
@@ -328,8 +328,8 @@ public final class ReplicaSlot {
     }
 
     private void awaitStart(CompletableFuture<VoidResult> reached) {
-        ReplicaRow wanted = replicaRow();
-        ReplicaRow placed = state.placed();
+        CatalogueReplicaRecord wanted = replicaRow();
+        CatalogueReplicaRecord placed = state.placed();
         StartedReplica last = state.started();
         if (wanted == null || (placed != null && placed.memberId() == wanted.memberId())) {
             var unused = after(StartedReplica::restored).thenRun(() -> reached.complete(VoidResult.DONE));
@@ -388,7 +388,7 @@ public final class ReplicaSlot {
      * at any moment.
      */
     private boolean isInTransit() {
-        GroupRow current = row;
+        CatalogueGroupRecord current = row;
         return current != null && current.isMoving(host) && !leads();
     }
 
@@ -422,7 +422,7 @@ public final class ReplicaSlot {
 
     /** Returns false if the group runs only on other hosts. */
     public boolean concernsHost() {
-        GroupRow current = row;
+        CatalogueGroupRecord current = row;
         return current == null || current.concerns(host);
     }
 
@@ -443,8 +443,8 @@ public final class ReplicaSlot {
 
     /** Returns the facts about this replica that a recovery needs. */
     public ReplicaRecoveryInfo facts() {
-        GroupRow current = row;
-        ReplicaRow replica = replicaRow();
+        CatalogueGroupRecord current = row;
+        CatalogueReplicaRecord replica = replicaRow();
         NodeView view = lastView();
         return current == null || replica == null
                 ? ReplicaRecoveryInfo.NONE
@@ -479,7 +479,7 @@ public final class ReplicaSlot {
     private long lastSource() {
         StartedReplica last = state.started();
         GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
-        EffectOrigin origin = engine == null ? null : engine.effects().state().origin();
+        EffectSourceIdentity origin = engine == null ? null : engine.effects().state().origin();
         return origin != null && origin.active() ? origin.identity() : 0;
     }
 
@@ -489,18 +489,18 @@ public final class ReplicaSlot {
 
     /** Returns whether the catalogue places a replica on this host that is neither arriving nor leaving. */
     boolean isPlaced() {
-        GroupRow current = row;
-        ReplicaRow replica = replicaRow();
+        CatalogueGroupRecord current = row;
+        CatalogueReplicaRecord replica = replicaRow();
         return current != null && replica != null && !replica.leaving() && !current.isMoving(host);
     }
 
     HostStorage.Extent storedLog() {
-        ReplicaRow replica = replicaRow();
+        CatalogueReplicaRecord replica = replicaRow();
         return replica == null ? HostStorage.Extent.EMPTY : files.extent(replica.key());
     }
 
-    private @Nullable ReplicaRow replicaRow() {
-        GroupRow current = row;
+    private @Nullable CatalogueReplicaRecord replicaRow() {
+        CatalogueGroupRecord current = row;
         return current == null ? null : current.replicaOn(host);
     }
 
@@ -518,13 +518,13 @@ public final class ReplicaSlot {
 
     /** Returns the name of the group's type, from the catalogue or else from the declaration. */
     public String type() {
-        GroupRow current = row;
+        CatalogueGroupRecord current = row;
         return current != null
                 ? current.traits().type()
                 : Objects.requireNonNull(plan).type().name();
     }
 
-    public @Nullable GroupRow row() {
+    public @Nullable CatalogueGroupRecord row() {
         return row;
     }
 

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,15 +25,15 @@ sealed interface ReplicaSlotState {
     record Vacant() implements ReplicaSlotState {}
 
     /** The replica is about to start, or is starting. */
-    record Starting(ReplicaRow placed) implements ReplicaSlotState {}
+    record Starting(CatalogueReplicaRecord placed) implements ReplicaSlotState {}
 
     /**
      * The replica cannot start. It is tried again only on a restart, or when the catalogue places another replica here.
      */
-    record Refused(@Nullable ReplicaRow placed, String problem) implements ReplicaSlotState {}
+    record Refused(@Nullable CatalogueReplicaRecord placed, String problem) implements ReplicaSlotState {}
 
-    /** An arriving replica was aborted, and waits for its move to be undone. See {@link IncomingReplicaGuard}. */
-    record GivenUp(ReplicaRow placed, String problem) implements ReplicaSlotState {}
+    /** An arriving replica was aborted, and waits for its move to be undone. See {@link IncomingReplicaCapacityGuard}. */
+    record GivenUp(CatalogueReplicaRecord placed, String problem) implements ReplicaSlotState {}
 
     /**
      * The replica has started. It may have stopped since.
@@ -41,12 +41,12 @@ sealed interface ReplicaSlotState {
      * @param problem the error if the slot's worker has thrown since the start, and otherwise null
      */
     record Started(
-            ReplicaRow placed,
+            CatalogueReplicaRecord placed,
             StartedReplica started,
             @Nullable String problem) implements ReplicaSlotState {}
 
     /** Returns the replica that this slot's files belong to, or null if there is none. */
-    default @Nullable ReplicaRow placed() {
+    default @Nullable CatalogueReplicaRecord placed() {
         return null;
     }
 
@@ -68,7 +68,7 @@ sealed interface ReplicaSlotState {
         if (this instanceof Started last) {
             return new Started(last.placed(), last.started(), null);
         }
-        ReplicaRow replica = placed();
+        CatalogueReplicaRecord replica = placed();
         return replica == null ? new Vacant() : new Starting(replica);
     }
 }

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaSlotStatus {
     private final String name;
     private final long host;
-    private final @Nullable GroupRow row;
+    private final @Nullable CatalogueGroupRecord row;
     private final boolean deleted;
     private final ReplicaSlotState state;
 
-    ReplicaSlotStatus(String name, long host, @Nullable GroupRow row, boolean deleted, ReplicaSlotState state) {
+    ReplicaSlotStatus(String name, long host, @Nullable CatalogueGroupRecord row, boolean deleted, ReplicaSlotState state) {
         this.name = name;
         this.host = host;
         this.row = row;
@@ -66,7 +66,7 @@ public final class ReplicaSlotStatus {
         if (reason == null) {
             return state.problem();
         }
-        String text = ReplicaRow.namingHosts(reason.text());
+        String text = CatalogueReplicaRecord.namingHosts(reason.text());
         // The error text may advise replacing the whole member, so add how to replace only this replica. Omit that
         // advice if a class is missing, because a new replica would fail too.
         return mayBeDamaged() && !lacksCode(reason.cause())

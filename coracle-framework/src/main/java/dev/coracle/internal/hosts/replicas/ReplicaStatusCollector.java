@@ -4,8 +4,8 @@ import dev.coracle.GroupStatus;
 import dev.coracle.RaftStatus;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.status.ReplicaReport;
@@ -71,7 +71,7 @@ public final class ReplicaStatusCollector {
                         deadlineNanos,
                         ReplyCallbacks.of(
                                 status -> sample.complete(answered(slot, engine, status)),
-                                failure -> sample.complete(unanswered(slot, ReplicaRow.namingHosts(failure.text())))));
+                                failure -> sample.complete(unanswered(slot, CatalogueReplicaRecord.namingHosts(failure.text())))));
         return sample;
     }
 
@@ -81,7 +81,7 @@ public final class ReplicaStatusCollector {
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
         warnings.replaceAll(Objects.requireNonNull(slot.row())::namingHosts);
-        String unreadyReason = ReplicaRow.namingHosts(replica.activity().unreadyReason());
+        String unreadyReason = CatalogueReplicaRecord.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         EffectsStatus effects = engine.effects().status();
         GroupStatus status = new GroupStatus(
@@ -89,7 +89,7 @@ public final class ReplicaStatusCollector {
                 slot.type(),
                 clusterId(slot),
                 GroupStatus.State.RUNNING,
-                WarningClassifier.hearsNoLeader(unreadyReason) ? RawNode.NONE : ReplicaRow.hostOf(replica.leader()),
+                WarningClassifier.hearsNoLeader(unreadyReason) ? RawNode.NONE : CatalogueReplicaRecord.hostOf(replica.leader()),
                 replica.term(),
                 replica.commit(),
                 replica.applied(),
@@ -118,7 +118,7 @@ public final class ReplicaStatusCollector {
                 slot.type(),
                 clusterId(slot),
                 GroupStatus.State.RUNNING,
-                ReplicaRow.hostOf(view.leader()),
+                CatalogueReplicaRecord.hostOf(view.leader()),
                 view.term(),
                 view.commit(),
                 view.applied(),
@@ -153,7 +153,7 @@ public final class ReplicaStatusCollector {
     private static ReplicaReport report(
             ReplicaSlot slot, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
         HostStorage.Extent log = slot.storedLog();
-        GroupRow row = slot.row();
+        CatalogueGroupRecord row = slot.row();
         long commit = Math.max(log.commit(), status.commit());
         boolean hasData = row != null && commit > row.firstMembers().size();
         return new ReplicaReport(
@@ -165,11 +165,11 @@ public final class ReplicaStatusCollector {
     }
 
     private static List<Long> hostsOf(List<Long> members) {
-        return members.stream().map(ReplicaRow::hostOf).sorted().toList();
+        return members.stream().map(CatalogueReplicaRecord::hostOf).sorted().toList();
     }
 
     private static long clusterId(ReplicaSlot slot) {
-        GroupRow row = slot.row();
+        CatalogueGroupRecord row = slot.row();
         return row == null ? 0 : row.clusterId();
     }
 

@@ -2,12 +2,12 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.effects.state.MatchedDigestStore;
+import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
@@ -17,13 +17,13 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ReplicaStorage implements GroupStorage {
     private final SharedReplicaFiles host;
-    private final GroupRow row;
-    private final ReplicaRow replica;
+    private final CatalogueGroupRecord row;
+    private final CatalogueReplicaRecord replica;
     private final StateMachine<?, ?> applied;
 
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
-    ReplicaStorage(SharedReplicaFiles host, GroupRow row, ReplicaRow replica, StateMachine<?, ?> applied) {
+    ReplicaStorage(SharedReplicaFiles host, CatalogueGroupRecord row, CatalogueReplicaRecord replica, StateMachine<?, ?> applied) {
         this.host = host;
         this.row = row;
         this.replica = replica;
@@ -31,13 +31,13 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public MemberStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
             throws StorageException {
         return host.open(replica, row.seedOf(replica), applied, machine, member);
     }
 
     @Override
-    public void markRunning(MemberStores stores, long term) {}
+    public void markRunning(MemberLogAndSnapshotStores stores, long term) {}
 
     @Override
     public SkippedEntryFiles skipFiles() {
@@ -78,7 +78,7 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public MatchedDigestStore agreements() {
+    public VerifiedDigestIndexStore agreements() {
         return host.agreementsOf(replica.key());
     }
 }

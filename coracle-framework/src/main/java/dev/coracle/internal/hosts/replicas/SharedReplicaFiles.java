@@ -5,15 +5,15 @@ import dev.coracle.StateMachine;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.catalogue.SeedReplica;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.EffectAgreementFile;
-import dev.coracle.internal.local.MemberStores;
+import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
@@ -80,24 +80,24 @@ public final class SharedReplicaFiles {
      * Opens a replica's log and snapshot stores. If the replica is the survivor of a recovery, its log is first
      * converted for the recovered group.
      */
-    MemberStores open(
-            ReplicaRow replica,
-            @Nullable SeedReplica seed,
+    MemberLogAndSnapshotStores open(
+            CatalogueReplicaRecord replica,
+            @Nullable RestoreSourceReplica seed,
             StateMachine<?, ?> applied,
             StateMachine<?, ?> machine,
             DiskStateMachineManager.MemberServices member)
             throws StorageException {
         long key = replica.key();
-        MemberStores.LogOpener log = () -> {
+        MemberLogAndSnapshotStores.LogOpener log = () -> {
             if (seed != null && seed.term() > 0 && storage.lastTerm(key) <= seed.term()) {
                 recover(replica, seed);
             }
             return storage.openLog(key);
         };
         return applied instanceof DiskStateMachine<?, ?> onDisk
-                ? MemberStores.ofCheckpoints(
+                ? MemberLogAndSnapshotStores.ofCheckpoints(
                         onDisk, disk, storage.directoryOf(key), storage.snapshotFiles(key), log, member)
-                : MemberStores.ofStreams(storage.snapshots(key), machine, log);
+                : MemberLogAndSnapshotStores.ofStreams(storage.snapshots(key), machine, log);
     }
 
     /**
@@ -105,7 +105,7 @@ public final class SharedReplicaFiles {
      * entries that make this replica the only member. The method may run again after a crash has interrupted it at any
      * point.
      */
-    private void recover(ReplicaRow replica, SeedReplica seed) throws StorageException {
+    private void recover(CatalogueReplicaRecord replica, RestoreSourceReplica seed) throws StorageException {
         try (LogStore log = storage.openLog(replica.key())) {
             LogStore.Recovered found = log.recover(0);
             if (found.hardState().term() > seed.term()) {
@@ -163,8 +163,8 @@ public final class SharedReplicaFiles {
         }
     }
 
-    LoadingMarkerFile loadingMark(long key) {
-        return new LoadingMarkerFile(disk, storage.directoryOf(key));
+    ReplicaLoadingMarkerFile loadingMark(long key) {
+        return new ReplicaLoadingMarkerFile(disk, storage.directoryOf(key));
     }
 
     SkippedEntryFiles skipFiles(long key) {
@@ -253,7 +253,7 @@ public final class SharedReplicaFiles {
         return directory.usableBytes();
     }
 
-    public EffectAgreementFile agreementsOf(long key) {
-        return EffectAgreementFile.ofReplica(disk, storage.directoryOf(key));
+    public VerifiedDigestIndexFile agreementsOf(long key) {
+        return VerifiedDigestIndexFile.ofReplica(disk, storage.directoryOf(key));
     }
 }

@@ -3,8 +3,8 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupLayout;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.catalogue.GroupHostLayout;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,14 +19,14 @@ import java.util.function.Consumer;
  *
  * @param replicas the replica counts, by type name
  */
-record AssignedGroupCreationPlanner(HostProfileCollector survey, Map<String, Integer> replicas)
+record AssignedGroupCreationPlanner(HostPlacementInfoCollector survey, Map<String, Integer> replicas)
         implements GroupCreationPlanner {
     @Override
     public void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next) {
         survey.ask(answers -> next.accept(draft(state, missing, answers)));
     }
 
-    private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, HostProfileSurvey answers) {
+    private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, HostPlacementInfoSet answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
             // Wait until all hosts respond. The first group with a replica count raises the cluster's format level,
@@ -40,7 +40,7 @@ record AssignedGroupCreationPlanner(HostProfileCollector survey, Map<String, Int
         }
         PlacementPlanner planner = new PlacementPlanner(state, answers);
         List<GroupDeclaration> possible = new ArrayList<>();
-        Map<String, GroupLayout> layouts = new TreeMap<>();
+        Map<String, GroupHostLayout> layouts = new TreeMap<>();
         Map<String, List<Long>> lacking = new TreeMap<>();
         String reason = "";
         boolean needsHosts = false;

@@ -8,7 +8,7 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.MemberTiming;
@@ -31,13 +31,13 @@ public final class CatalogueEditor {
          * @throws IllegalArgumentException to refuse the request
          */
         @Nullable
-        CatalogueCommand decide(CatalogueState state, HostProfileSurvey answers);
+        CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers);
     }
 
     private final Supplier<CatalogueState> catalogue;
     private final RaftNodeHolder root;
     private final CommandSender<CatalogueCommand, String> commands;
-    private final HostProfileCollector survey;
+    private final HostPlacementInfoCollector survey;
     private final World.Worker worker;
     private final RequestTimer timer;
     private final MemberTiming timing;
@@ -47,7 +47,7 @@ public final class CatalogueEditor {
             Supplier<CatalogueState> catalogue,
             RaftNodeHolder root,
             CommandSender<CatalogueCommand, String> commands,
-            HostProfileCollector survey,
+            HostPlacementInfoCollector survey,
             World.Worker worker,
             RequestTimer timer,
             MemberTiming timing) {
@@ -134,7 +134,7 @@ public final class CatalogueEditor {
      * Collects the profiles of all hosts, and passes them to {@code next}. If {@code next} throws, the request is
      * refused.
      */
-    void survey(Reply<?> reply, Consumer<HostProfileSurvey> next) {
+    void survey(Reply<?> reply, Consumer<HostPlacementInfoSet> next) {
         survey.ask(answers -> {
             try {
                 next.accept(answers);

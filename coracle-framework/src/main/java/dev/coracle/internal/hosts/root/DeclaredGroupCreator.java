@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeclaredGroupCreator {
     private final CommandSender<CatalogueCommand, String> commands;
-    private final GroupTypeSurvey types;
+    private final SupportedGroupTypesQuery types;
     private final AssignedGroupCreationPlanner assignments;
     private final MemberResources resources;
 
@@ -33,7 +33,7 @@ public final class DeclaredGroupCreator {
 
     DeclaredGroupCreator(
             CommandSender<CatalogueCommand, String> commands,
-            GroupTypeSurvey types,
+            SupportedGroupTypesQuery types,
             AssignedGroupCreationPlanner assignments,
             MemberResources resources,
             long seed) {

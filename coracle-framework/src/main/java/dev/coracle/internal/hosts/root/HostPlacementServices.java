@@ -4,19 +4,19 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.members.HostedMembership;
+import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.HostedMembershipPolicy;
 import dev.coracle.internal.hosts.members.ReplicaChangeReporter;
-import dev.coracle.internal.hosts.planner.HostProfile;
+import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.request.LeaderMembershipPolicy;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import java.util.ArrayList;
@@ -41,18 +41,18 @@ public final class HostPlacementServices {
     private final ReplicaChangeReporter reports;
     private final ReplicaMoveCoordinator mover;
     private final MoveRequestHandler requests;
-    private final HostProfileCollector survey;
+    private final HostPlacementInfoCollector survey;
     private final CatalogueEditor editor;
     private final Supplier<Membership> hosts;
     private final ReplacedHostRemover succession;
     private final HostReplacementGuard joinGuard;
-    private final LeaderRoute route;
+    private final LeaderRequestRouter route;
     private final DeclaredGroupCreator declarers;
     private final LeaderBalancer balancer;
     private final boolean isRestored;
 
     /** The membership protocols of the running replicas. */
-    private final List<HostedMembership> protocols = new CopyOnWriteArrayList<>();
+    private final List<HostedMembershipProtocol> protocols = new CopyOnWriteArrayList<>();
 
     /**
      * The last catalogue state that the host has acted on, or null during log replay. Used only on the root group's
@@ -74,22 +74,22 @@ public final class HostPlacementServices {
             MemberResources resources,
             Map<String, Integer> replicas,
             boolean usesZones,
-            Supplier<HostProfile> profile,
+            Supplier<HostPlacementInfo> profile,
             LongConsumer refineSizes,
-            ReplicaSurvey replicaSurvey) {
+            ReplicaReportCollector replicaSurvey) {
         this.catalogue = catalogue;
         this.root = root.node();
         this.resources = resources;
         CommandSender<CatalogueCommand, String> commands = root.commands();
         reports = new ReplicaChangeReporter(root.route(), resources.worker, resources.timing);
         long id = this.root.id();
-        GroupTypeSurvey types = new GroupTypeSurvey(
+        SupportedGroupTypesQuery types = new SupportedGroupTypesQuery(
                 id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
         hosts = root.replica()::membership;
         GroupContext context = root.context();
         isRestored = ClusterIds.isRestored(context.identity().clusterId());
         ReplicaMoveMonitor watch = new ReplicaMoveMonitor(resources.timing::nanoTime, resources.timing.electionNanos());
-        survey = new HostProfileCollector(
+        survey = new HostPlacementInfoCollector(
                 id,
                 profile,
                 refineSizes,
@@ -129,10 +129,10 @@ public final class HostPlacementServices {
      * Starts to process catalogue changes. Called once, when the root group's node is running.
      *
      * @param host starts and drops replicas, on the root group's worker; it must act only on the states passed to it
-     *     (see {@link CatalogueFeed})
+     *     (see {@link CatalogueUpdatePublisher})
      */
     public void start(Consumer<CatalogueState> host) {
-        new CatalogueFeed(catalogue, resources.worker, current -> {
+        new CatalogueUpdatePublisher(catalogue, resources.worker, current -> {
                     boolean isUrgent = state == null || concernsMoves(state, current);
                     CatalogueState last = state;
                     state = current;
@@ -177,7 +177,7 @@ public final class HostPlacementServices {
         return requests;
     }
 
-    public HostProfileCollector survey() {
+    public HostPlacementInfoCollector survey() {
         return survey;
     }
 
@@ -207,8 +207,8 @@ public final class HostPlacementServices {
         return joinGuard;
     }
 
-    private void update(HostedMembership protocol) {
-        GroupRow row = state == null ? null : state.group(protocol.row().name());
+    private void update(HostedMembershipProtocol protocol) {
+        CatalogueGroupRecord row = state == null ? null : state.group(protocol.row().name());
         if (row != null && row.clusterId() == protocol.row().clusterId()) {
             protocol.onRow(row);
         }
@@ -228,7 +228,7 @@ public final class HostPlacementServices {
             for (long learner : hosts.get().configuration().learners()) {
                 // Skip groups that run on only some hosts. The move coordinator reports those, because it knows whether
                 // their replicas are merely being moved.
-                List<GroupRow> groups = catalogue.state().groupsOn(learner).stream()
+                List<CatalogueGroupRecord> groups = catalogue.state().groupsOn(learner).stream()
                         .filter(row -> row.assignment() == null)
                         .toList();
                 if (!groups.isEmpty()) {
@@ -250,13 +250,13 @@ public final class HostPlacementServices {
     }
 
     /** Returns the membership rules for a hosted group's leader. */
-    public LeaderMembershipPolicy rules(GroupRow row) {
+    public LeaderMembershipPolicy rules(CatalogueGroupRecord row) {
         return new HostedMembershipPolicy(catalogue, row.name(), row.clusterId());
     }
 
     /** Creates a replica's membership protocol, which receives catalogue changes until the replica stops. */
-    public HostedMembership protocol(GroupRow row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
-        HostedMembership protocol = new HostedMembership(
+    public HostedMembershipProtocol protocol(CatalogueGroupRecord row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
+        HostedMembershipProtocol protocol = new HostedMembershipProtocol(
                 row,
                 group.node(),
                 group.replica(),

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
@@ -36,7 +36,7 @@ final class HostReplacementGuard {
 
     private final Supplier<CatalogueState> catalogue;
     private final Supplier<Membership> membership;
-    private final ReplicaSurvey survey;
+    private final ReplicaReportCollector survey;
     private final MemberTiming timing;
 
     private volatile @Nullable Refused last;
@@ -44,7 +44,7 @@ final class HostReplacementGuard {
     HostReplacementGuard(
             Supplier<CatalogueState> catalogue,
             Supplier<Membership> membership,
-            ReplicaSurvey survey,
+            ReplicaReportCollector survey,
             MemberTiming timing) {
         this.catalogue = catalogue;
         this.membership = membership;
@@ -54,7 +54,7 @@ final class HostReplacementGuard {
 
     /** Returns a future for the reason why the former host must not be removed, or the empty string if it may be. */
     CompletableFuture<String> refusal(long former, long deadlineNanos) {
-        List<GroupRow> rows = catalogue.get().groupsOn(former);
+        List<CatalogueGroupRecord> rows = catalogue.get().groupsOn(former);
         List<Long> others = membership.get().table().members().keySet().stream()
                 .filter(id -> id != former)
                 .toList();
@@ -63,13 +63,13 @@ final class HostReplacementGuard {
                 .thenApply(answers -> {
                     List<String> groups = rows.stream()
                             .filter(row -> decidesMajority(former, voters(row, answers), others))
-                            .map(GroupRow::name)
+                            .map(CatalogueGroupRecord::name)
                             .toList();
                     return groups.isEmpty() ? "" : refuse(former, groups);
                 });
     }
 
-    private static List<Long> voters(GroupRow row, ReplicaSurvey.Answers answers) {
+    private static List<Long> voters(CatalogueGroupRecord row, ReplicaReportCollector.Answers answers) {
         return answers.of(row).entrySet().stream()
                 // Ignore replicas that are still arriving, which may have applied only their group's first
                 // configuration.

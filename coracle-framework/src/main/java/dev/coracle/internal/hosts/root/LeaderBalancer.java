@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.hosts.members.HostedMembership;
+import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.LeaderBalanceAggregator;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.settings.MemberTiming;
@@ -17,7 +17,7 @@ public final class LeaderBalancer {
     private final long host;
     private final GroupCatalogue catalogue;
     private final Supplier<Membership> hosts;
-    private final List<HostedMembership> protocols;
+    private final List<HostedMembershipProtocol> protocols;
     private final GroupContext context;
     private final MemberTiming timing;
 
@@ -30,7 +30,7 @@ public final class LeaderBalancer {
             long host,
             GroupCatalogue catalogue,
             Supplier<Membership> hosts,
-            List<HostedMembership> protocols,
+            List<HostedMembershipProtocol> protocols,
             GroupContext context,
             MemberTiming timing) {
         this.host = host;
@@ -51,7 +51,7 @@ public final class LeaderBalancer {
                         .filter(id -> id != host)
                         .toList()
                 : List.of();
-        List<HostedMembership> own = protocols.stream()
+        List<HostedMembershipProtocol> own = protocols.stream()
                 .filter(group -> group.row().assignment() == null || group.leads())
                 .toList();
         if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
@@ -68,7 +68,7 @@ public final class LeaderBalancer {
      * calls this method as part of balancing the whole cluster.
      */
     public void balanceOwn(long deadlineNanos, Reply<Integer> reply) {
-        List<HostedMembership> own = protocols.stream()
+        List<HostedMembershipProtocol> own = protocols.stream()
                 .filter(group -> group.row().assignment() != null && group.leads())
                 .toList();
         new LeaderBalanceAggregator(own.size(), reply).balance(own, deadlineNanos);

@@ -7,9 +7,9 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Reply;
@@ -27,14 +27,14 @@ public final class MoveRequestHandler {
 
     private final CommandSender<CatalogueCommand, String> commands;
     private final CatalogueEditor editor;
-    private final HostProfileCollector survey;
+    private final HostPlacementInfoCollector survey;
     private final ReplicaMoveMonitor watch;
     private final MemberTiming timing;
 
     MoveRequestHandler(
             CommandSender<CatalogueCommand, String> commands,
             CatalogueEditor editor,
-            HostProfileCollector survey,
+            HostPlacementInfoCollector survey,
             ReplicaMoveMonitor watch) {
         this.commands = commands;
         this.editor = editor;
@@ -94,10 +94,10 @@ public final class MoveRequestHandler {
 
     private void rearrange(
             String group,
-            BiFunction<PlacementPlanner, GroupRow, Rearrange.Step> decision,
+            BiFunction<PlacementPlanner, CatalogueGroupRecord, Rearrange.Step> decision,
             String reason,
             Reply<VoidResult> reply) {
-        BiConsumer<PlacementPlanner, HostProfileSurvey> decide = (planner, answers) -> {
+        BiConsumer<PlacementPlanner, HostPlacementInfoSet> decide = (planner, answers) -> {
             Rearrange.Step step = decision.apply(planner, editor.state().require(group));
             propose(new Rearrange(List.of(step)), () -> PlacementLogger.onStep(step, answers, reason), reply);
         };
@@ -113,7 +113,7 @@ public final class MoveRequestHandler {
 
     /** Collects the hosts' profiles and calls {@code decide}, which can refuse the request by throwing an exception. */
     private void plan(
-            Supplier<CatalogueState> state, Reply<?> reply, BiConsumer<PlacementPlanner, HostProfileSurvey> decide) {
+            Supplier<CatalogueState> state, Reply<?> reply, BiConsumer<PlacementPlanner, HostPlacementInfoSet> decide) {
         long retryNanos = Math.min(2 * timing.electionNanos(), timing.requestNanos() / 4);
         plan(state, false, timing.nanoTime() + retryNanos, reply, decide);
     }
@@ -128,7 +128,7 @@ public final class MoveRequestHandler {
             boolean refine,
             long retryUntilNanos,
             Reply<?> reply,
-            BiConsumer<PlacementPlanner, HostProfileSurvey> decide) {
+            BiConsumer<PlacementPlanner, HostPlacementInfoSet> decide) {
         survey.ask(refine, answers -> {
             PlacementPlanner planner = new PlacementPlanner(state.get(), answers);
             try {

@@ -4,9 +4,9 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.hosts.planner.FreeCapacity;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -20,8 +20,8 @@ final class PlacementLogger {
     private PlacementLogger() {}
 
     /** Logs a placement step. Called on the host that proposed the step, since only that host knows the reason. */
-    static void onStep(Rearrange.Step step, HostProfileSurvey answers, String reason) {
-        GroupRow row = step.expected();
+    static void onStep(Rearrange.Step step, HostPlacementInfoSet answers, String reason) {
+        CatalogueGroupRecord row = step.expected();
         List<Long> hosts = step.layout().hosts();
         long target = step.layout().assignment().target();
         if (target == 0 && row.target() != 0) {
@@ -31,7 +31,7 @@ final class PlacementLogger {
             LOG.info(
                     "group \"{}\": a move{} to {} begins, from the hosts {} to {}: {}",
                     row.name(),
-                    bytes == 0 ? "" : " of " + FreeCapacity.text(bytes),
+                    bytes == 0 ? "" : " of " + HostFreeCapacityCalculator.text(bytes),
                     MemberIds.nameOf(target),
                     row.hosts(),
                     hosts,
@@ -45,7 +45,7 @@ final class PlacementLogger {
      * Logs a creation, a deletion or the end of a move. Called on the root group's leader for each changed row. A shard
      * set is logged once, for its first shard.
      */
-    static void onChange(@Nullable GroupRow old, @Nullable GroupRow row, Duration ageOfMove) {
+    static void onChange(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row, Duration ageOfMove) {
         if (old != null && (row == null || row.id() != old.id()) && isFirst(old)) {
             LOG.info("{}: deleted on request", nameOfSet(old));
         }
@@ -72,11 +72,11 @@ final class PlacementLogger {
         }
     }
 
-    private static boolean isFirst(GroupRow row) {
+    private static boolean isFirst(CatalogueGroupRecord row) {
         return GroupNames.numberOf(row.name()) == 0;
     }
 
-    private static String nameOfSet(GroupRow row) {
+    private static String nameOfSet(CatalogueGroupRecord row) {
         String set = GroupNames.setOf(row.name());
         return (set.equals(row.name()) ? "group" : "shards") + " \"" + set + '"';
     }

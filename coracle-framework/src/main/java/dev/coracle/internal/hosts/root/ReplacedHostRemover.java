@@ -5,7 +5,7 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.membership.RemoveMemberTask;
-import dev.coracle.internal.request.LeaderRoute;
+import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
@@ -24,7 +24,7 @@ final class ReplacedHostRemover {
     private final long replaced;
     private final Supplier<Membership> membership;
     private final Supplier<CatalogueState> catalogue;
-    private final LeaderRoute root;
+    private final LeaderRequestRouter root;
     private final World.Worker worker;
     private final MemberTiming timing;
     private final CompletableFuture<VoidResult> done = new CompletableFuture<>();
@@ -39,7 +39,7 @@ final class ReplacedHostRemover {
             long replaced,
             Supplier<Membership> membership,
             Supplier<CatalogueState> catalogue,
-            LeaderRoute root,
+            LeaderRequestRouter root,
             World.Worker worker,
             MemberTiming timing) {
         this.host = host;

@@ -9,9 +9,9 @@ import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.planner.PlacementStatusBuilder;
 import dev.coracle.internal.local.RaftNodeHolder;
@@ -51,7 +51,7 @@ public final class ReplicaMoveCoordinator {
     private final Supplier<CatalogueState> catalogue;
     private final RaftNodeHolder root;
     private final CommandSender<CatalogueCommand, String> commands;
-    private final HostProfileCollector survey;
+    private final HostPlacementInfoCollector survey;
     private final CatalogueEditor editor;
     private final Supplier<Membership> hosts;
     private final World.Worker worker;
@@ -80,7 +80,7 @@ public final class ReplicaMoveCoordinator {
             Supplier<CatalogueState> catalogue,
             RaftNodeHolder root,
             CommandSender<CatalogueCommand, String> commands,
-            HostProfileCollector survey,
+            HostPlacementInfoCollector survey,
             CatalogueEditor editor,
             Supplier<Membership> hosts,
             World.Worker worker,
@@ -113,7 +113,7 @@ public final class ReplicaMoveCoordinator {
     void onState(@Nullable CatalogueState last, CatalogueState state, boolean isUrgent) {
         CatalogueState before = Objects.requireNonNullElse(last, CatalogueState.EMPTY);
         for (String name : state.groups().changedSince(before.groups())) {
-            GroupRow old = before.group(name);
+            CatalogueGroupRecord old = before.group(name);
             if (last != null && root.leader() == root.id()) {
                 PlacementLogger.onChange(old, state.group(name), old == null ? Duration.ZERO : watch.ageOf(old));
             }
@@ -146,7 +146,7 @@ public final class ReplicaMoveCoordinator {
         }
     }
 
-    private void plan(HostProfileSurvey answers) {
+    private void plan(HostPlacementInfoSet answers) {
         try {
             CatalogueState state = catalogue.get();
             begin(overview(state, answers, watch.judge(state, answers)));
@@ -211,7 +211,7 @@ public final class ReplicaMoveCoordinator {
         worker.execute(() -> {
             for (Rearrange.Step step : overview.plan().due()) {
                 String name = step.expected().name();
-                GroupRow row = catalogue.get().group(name);
+                CatalogueGroupRecord row = catalogue.get().group(name);
                 if (tookAll
                         || (row != null && row.hosts(false).equals(step.layout().hosts()))) {
                     PlacementLogger.onStep(
@@ -237,7 +237,7 @@ public final class ReplicaMoveCoordinator {
     }
 
     private static PlacementStatusBuilder overview(
-            CatalogueState state, HostProfileSurvey answers, Map<Long, String> failed) {
+            CatalogueState state, HostPlacementInfoSet answers, Map<Long, String> failed) {
         return new PlacementStatusBuilder(state, answers, new PlacementPlanner(state, answers).plan(failed));
     }
 

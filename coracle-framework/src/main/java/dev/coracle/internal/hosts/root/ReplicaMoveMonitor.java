@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.ReplicaRow;
-import dev.coracle.internal.hosts.planner.FailedMove;
-import dev.coracle.internal.hosts.planner.FreeCapacity;
-import dev.coracle.internal.hosts.planner.HostProfileSurvey;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.hosts.planner.FailedReplicaMove;
+import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class ReplicaMoveMonitor {
     private static final int MAX_REASON_CHARS = 500;
 
     private static final class Move {
-        final ReplicaRow target;
+        final CatalogueReplicaRecord target;
         final long beganNanos;
         long untroubledNanos;
         long advancedNanos;
@@ -55,7 +55,7 @@ final class ReplicaMoveMonitor {
         @Nullable
         String failure;
 
-        Move(ReplicaRow target, long nowNanos) {
+        Move(CatalogueReplicaRecord target, long nowNanos) {
             this.target = target;
             beganNanos = nowNanos;
             untroubledNanos = nowNanos;
@@ -85,14 +85,14 @@ final class ReplicaMoveMonitor {
     }
 
     /** Starts or ends the tracking of a group's move. Called on every host for each changed catalogue row. */
-    synchronized void onChange(@Nullable GroupRow old, @Nullable GroupRow row) {
+    synchronized void onChange(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row) {
         long nowNanos = nanoTime.getAsLong();
         if (old != null && (row == null || row.id() != old.id())) {
             moves.remove(old.id());
             remembered.removeIf(each -> each.group() == old.id());
         }
         if (row != null) {
-            ReplicaRow target = row.replicaOn(row.target());
+            CatalogueReplicaRecord target = row.replicaOn(row.target());
             Move last = moves.remove(row.id());
             if (target != null) {
                 moves.put(row.id(), last != null && last.target.equals(target) ? last : new Move(target, nowNanos));
@@ -103,7 +103,7 @@ final class ReplicaMoveMonitor {
         }
     }
 
-    synchronized Duration ageOf(GroupRow row) {
+    synchronized Duration ageOf(CatalogueGroupRecord row) {
         Move move = moves.get(row.id());
         return move == null ? Duration.ZERO : Duration.ofNanos(nanoTime.getAsLong() - move.beganNanos);
     }
@@ -121,10 +121,10 @@ final class ReplicaMoveMonitor {
     }
 
     /** Returns the moves to undo, as failure reasons by group ID. Called in each planning round of the leader. */
-    synchronized Map<Long, String> judge(CatalogueState state, HostProfileSurvey answers) {
-        Map<GroupRow, Move> moving = new LinkedHashMap<>();
+    synchronized Map<Long, String> judge(CatalogueState state, HostPlacementInfoSet answers) {
+        Map<CatalogueGroupRecord, Move> moving = new LinkedHashMap<>();
         Set<Long> busyHosts = new HashSet<>();
-        for (GroupRow row : state.groups().values()) {
+        for (CatalogueGroupRecord row : state.groups().values()) {
             Move move = moves.get(row.id());
             if (move != null && move.target.equals(row.replicaOn(row.target()))) {
                 moving.put(row, move);
@@ -157,7 +157,7 @@ final class ReplicaMoveMonitor {
         return failed;
     }
 
-    private @Nullable String failureOf(GroupRow row, Move move, HostProfileSurvey answers, Set<Long> busyHosts) {
+    private @Nullable String failureOf(CatalogueGroupRecord row, Move move, HostPlacementInfoSet answers, Set<Long> busyHosts) {
         long nowNanos = nanoTime.getAsLong();
         long patienceNanos = PATIENCE_TIMEOUTS * electionNanos;
         HostResourceReport.Arrival arrival = answers.arrivalOf(row);
@@ -185,23 +185,23 @@ final class ReplicaMoveMonitor {
         return quietNanos >> Math.min(failuresOf(row), MAX_DOUBLINGS) < patienceNanos
                 ? null
                 : "it has made no progress for " + TimeUnit.NANOSECONDS.toSeconds(quietNanos) + " s, at "
-                        + FreeCapacity.text(arrival.bytes())
+                        + HostFreeCapacityCalculator.text(arrival.bytes())
                         + (arrival.failure().isEmpty() ? "" : "; " + arrival.failure());
     }
 
     /** Records a move that an operator has canceled, so that the planner does not start it again soon. */
-    synchronized void onCancel(GroupRow row, String reason) {
+    synchronized void onCancel(CatalogueGroupRecord row, String reason) {
         remember(row, reason, MAX_BARRED_TIMEOUTS);
     }
 
-    synchronized List<FailedMove> failures() {
+    synchronized List<FailedReplicaMove> failures() {
         long nowNanos = nanoTime.getAsLong();
         return remembered.stream()
-                .map(each -> new FailedMove(each.group(), each.host(), each.reason(), nowNanos - each.untilNanos() < 0))
+                .map(each -> new FailedReplicaMove(each.group(), each.host(), each.reason(), nowNanos - each.untilNanos() < 0))
                 .toList();
     }
 
-    private int failuresOf(GroupRow row) {
+    private int failuresOf(CatalogueGroupRecord row) {
         return remembered.stream()
                 .filter(each -> each.group() == row.id())
                 .mapToInt(Remembered::count)
@@ -209,7 +209,7 @@ final class ReplicaMoveMonitor {
                 .orElse(0);
     }
 
-    private void remember(GroupRow row, String reason, long timeouts) {
+    private void remember(CatalogueGroupRecord row, String reason, long timeouts) {
         int count = failuresOf(row) + 1;
         remembered.removeIf(each -> each.group() == row.id() && each.host() == row.target());
         if (remembered.size() == MAX_REMEMBERED) {

@@ -5,9 +5,9 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.GroupRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.membership.NativeMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -67,9 +67,9 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
             return "hosts: the cluster has " + hosts + ", and groups are placed on at most " + CatalogueState.MAX_HOSTS
                     + "; remove one first";
         }
-        return id == ReplicaRow.hostOf(id)
+        return id == CatalogueReplicaRecord.hostOf(id)
                 ? super.additionRefusal(id, address, members)
-                : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaRow.MAX_HOST_ID + " for a host";
+                : "id: " + Long.toUnsignedString(id) + " must be at most " + CatalogueReplicaRecord.MAX_HOST_ID + " for a host";
     }
 
     @Override
@@ -91,7 +91,7 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
     public @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
         CatalogueState state = catalogue.state();
         for (long id : ids) {
-            for (GroupRow row : state.groupsOn(id)) {
+            for (CatalogueGroupRecord row : state.groupsOn(id)) {
                 ReplicaAssignment assignment = row.assignment();
                 if (assignment != null && assignment.replicas() > remainingVoters.size()) {
                     return "\"" + row.name() + "\" needs " + assignment.replicas() + " hosts, and without "
@@ -156,7 +156,7 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
         void expire(Failure.Kind kind) {
             CatalogueState state = catalogue.state();
             for (long host : hosts) {
-                List<GroupRow> groups = state.groupsOn(host);
+                List<CatalogueGroupRecord> groups = state.groupsOn(host);
                 if (!groups.isEmpty() && maybeEnd()) {
                     reply.failed(ReplyCallbacks.failure(kind, stillNeeded(host, groups)));
                 }
@@ -170,16 +170,16 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
         }
     }
 
-    private static String stillNeeded(long host, List<GroupRow> groups) {
+    private static String stillNeeded(long host, List<CatalogueGroupRecord> groups) {
         return notReleased(host, groups)
                 + ". Keep it running, and repeat the request; `cluster placement` shows the moves. If a group cannot do without that replica,"
                 + " repair its other replicas or add a host; or promote " + MemberIds.nameOf(host) + " to keep it."
                 + " If its files are gone, remove it as lost";
     }
 
-    static String notReleased(long host, List<GroupRow> groups) {
+    static String notReleased(long host, List<CatalogueGroupRecord> groups) {
         String names =
-                groups.stream().limit(MAX_NAMED_GROUPS).map(GroupRow::name).collect(Collectors.joining(", "));
+                groups.stream().limit(MAX_NAMED_GROUPS).map(CatalogueGroupRecord::name).collect(Collectors.joining(", "));
         String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
         return MemberIds.nameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
                 + " their replicas there yet: " + names + more;

@@ -11,7 +11,7 @@ import dev.coracle.effects.PendingTimer;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.MessagePositions;
+import dev.coracle.internal.effects.state.MessageDeliveryPositions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +39,7 @@ class CallFormatsTest {
                         "positions",
                         exchange(
                                 EffectQueryTask.positionsOf("a"),
-                                new MessagePositions(7, Map.of("b", ID), Map.of(8L, ID)))),
+                                new MessageDeliveryPositions(7, Map.of("b", ID), Map.of(8L, ID)))),
                 line("receipt", exchange(EffectQueryTask.receiptFor("b", 7), new DeliveryReceipt(ID, 5))),
                 line("count", exchange(new EffectQueryTask<>(EffectQueryTask.EVENT_COUNT, "topic", ID, null), 3L)),
                 line(

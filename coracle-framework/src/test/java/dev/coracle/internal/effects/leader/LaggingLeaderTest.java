@@ -13,12 +13,12 @@ import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupTraits;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectEntry;
+import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.effects.state.OutboxAddress;
-import dev.coracle.internal.effects.state.RecipientBinding;
+import dev.coracle.internal.effects.state.RecipientNameBinding;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
@@ -46,10 +46,10 @@ class LaggingLeaderTest {
     private final GroupCatalogue catalogue = new GroupCatalogue();
     private final List<Object> outcomes = new ArrayList<>();
     private EffectEntryApplier<String, Long> rules = newRules();
-    private RecipientBinding binding;
+    private RecipientNameBinding binding;
     private long index;
 
-    private final RecipientDirectory withoutMajority = new RecipientDirectory() {
+    private final MessageRecipientLookup withoutMajority = new MessageRecipientLookup() {
         @Override
         public long clusterId() {
             return CLUSTER;
@@ -80,10 +80,10 @@ class LaggingLeaderTest {
     void sendToB() {
         catalogue.follow(new ConfState(List.of(1L), List.of(), List.of(), List.of(), false));
         catalogue.apply(new CatalogueCommand.Declare(
-                List.of(new GroupDeclaration("b", 0, new GroupTraits("type", "", false), 0)), 7));
-        binding = new RecipientBinding(CLUSTER, catalogue.state().first("b").id(), CLUSTER);
-        log(new EffectEntry.Begin(1, "a", true, CLUSTER));
-        log(new EffectEntry.Bind("b", 0, binding));
+                List.of(new GroupDeclaration("b", 0, new ImmutableGroupProperties("type", "", false), 0)), 7));
+        binding = new RecipientNameBinding(CLUSTER, catalogue.state().first("b").id(), CLUSTER);
+        log(new EffectLogEntry.Begin(1, "a", true, CLUSTER));
+        log(new EffectLogEntry.Bind("b", 0, binding));
         rules.run(machine, "first", nextEntry());
         rules.afterEntry(index);
     }
@@ -92,7 +92,7 @@ class LaggingLeaderTest {
     @ValueSource(booleans = {false, true})
     void itDoesNotBindAGroupAgainWhoseMessagesWereReturned(boolean afterSnapshot) throws IOException {
         bind();
-        log(new EffectEntry.Abandon("b", binding, EffectId.NONE));
+        log(new EffectLogEntry.Abandon("b", binding, EffectId.NONE));
         if (afterSnapshot) {
             ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
             rules.pin().writeTo(snapshot);
@@ -107,7 +107,7 @@ class LaggingLeaderTest {
                         rules.state()
                                 .batchAfter(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, "b"), EffectId.NONE, 1),
                         noted());
-        log(new EffectEntry.Bind("b", 0, new RecipientBinding(CLUSTER, binding.group() + 1, CLUSTER)));
+        log(new EffectLogEntry.Bind("b", 0, new RecipientNameBinding(CLUSTER, binding.group() + 1, CLUSTER)));
         bind();
 
         assertThat(outcomes).containsExactly("bound", "no majority", "no majority", "no majority");
@@ -134,13 +134,13 @@ class LaggingLeaderTest {
         return EntryInfo.of(++index, Instant.EPOCH);
     }
 
-    private void log(EffectEntry entry) {
+    private void log(EffectLogEntry entry) {
         rules.apply(nextEntry(), entry.encode(), null);
         rules.afterEntry(index);
     }
 
-    private RecipientResolver addresses() {
-        return new RecipientResolver(rules.state(), withoutMajority, null, null, CLUSTER);
+    private MessageRecipientSynchronizer addresses() {
+        return new MessageRecipientSynchronizer(rules.state(), withoutMajority, null, null, CLUSTER);
     }
 
     private void bind() {

@@ -16,7 +16,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.leader.EffectReportCodec;
 import dev.coracle.internal.state.ClientSessionTable;
-import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -35,22 +35,22 @@ import org.junit.jupiter.api.Test;
 class EffectFormatsTest {
     private static final EffectId ID = new EffectId(3, 70, 1);
     private static final byte[] MESSAGE = new MessagePayload(7, 2, "type", new byte[] {1, 2}).encode();
-    private static final List<EffectEntry> ENTRIES = List.of(
-            new EffectEntry.Begin(-5, "a/1", true, 9),
-            new EffectEntry.Keyed(1_000, new byte[] {'k'}, new byte[] {1}),
-            new EffectEntry.Fire(),
-            new EffectEntry.Acknowledge(4, Map.of(OutboxAddress.ofTopic("t"), ID)),
-            new EffectEntry.Resolve("a", 16),
-            new EffectEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
-            new EffectEntry.Release(9),
-            new EffectEntry.AcceptGap("b"),
-            new EffectEntry.StartRecording(),
-            new EffectEntry.Digest(3, 9, -7, 2),
-            new EffectEntry.FireTimer("c\u00ff", 4, 100, 90, 9),
-            new EffectEntry.ExpireKeys(8),
-            new EffectEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
-            new EffectEntry.CloseGroup(100, 9),
-            new EffectEntry.StartNormalizing());
+    private static final List<EffectLogEntry> ENTRIES = List.of(
+            new EffectLogEntry.Begin(-5, "a/1", true, 9),
+            new EffectLogEntry.Keyed(1_000, new byte[] {'k'}, new byte[] {1}),
+            new EffectLogEntry.Fire(),
+            new EffectLogEntry.Acknowledge(4, Map.of(OutboxAddress.ofTopic("t"), ID)),
+            new EffectLogEntry.Resolve("a", 16),
+            new EffectLogEntry.Receive(4, -5, "a/1", ID, ID, "no", MESSAGE),
+            new EffectLogEntry.Release(9),
+            new EffectLogEntry.AcceptGap("b"),
+            new EffectLogEntry.StartRecording(),
+            new EffectLogEntry.Digest(3, 9, -7, 2),
+            new EffectLogEntry.FireTimer("c\u00ff", 4, 100, 90, 9),
+            new EffectLogEntry.ExpireKeys(8),
+            new EffectLogEntry.CloseGap("b", ID, new DeliveryReceipt(ID, 4)),
+            new EffectLogEntry.CloseGroup(100, 9),
+            new EffectLogEntry.StartNormalizing());
 
     private interface Parser {
         void parse(byte[] bytes) throws IOException, MalformedException;
@@ -78,7 +78,7 @@ class EffectFormatsTest {
 
     private static EffectState state(int timers) {
         EffectState state = new EffectState();
-        state.origin = new EffectOrigin(-5, "a/1", true, 9);
+        state.origin = new EffectSourceIdentity(-5, "a/1", true, 9);
         state.received.put(8L, ID);
         state.digests.start(5);
         state.digests.add(17);
@@ -94,9 +94,9 @@ class EffectFormatsTest {
 
     @Test
     void entriesAreReadAsTheyWereWrittenOrRefused() throws MalformedException {
-        for (EffectEntry entry : ENTRIES) {
-            assertThat(EffectEntry.decode(entry.encode()).encode()).isEqualTo(entry.encode());
-            mutate(entry.encode(), EffectEntry::decode);
+        for (EffectLogEntry entry : ENTRIES) {
+            assertThat(EffectLogEntry.decode(entry.encode()).encode()).isEqualTo(entry.encode());
+            mutate(entry.encode(), EffectLogEntry::decode);
         }
         mutate(MessagePayload.returnOf(MESSAGE, "b", "no", 1).encode(), MessagePayload::decode);
     }
@@ -131,7 +131,7 @@ class EffectFormatsTest {
     void aKeyCountsUntilItsExpiryAndNoLonger() {
         IdempotentCommandApplier<Long> keys =
                 new IdempotentCommandApplier<>(new EffectState(), Codec.int64(), new MemberLogger(""));
-        EffectHandler.Commands<Long> machine = new EffectHandler.Commands<>() {
+        EffectStateHandler.Commands<Long> machine = new EffectStateHandler.Commands<>() {
             @Override
             public Long apply(EntryInfo entry, byte[] command) {
                 return entry.index();
@@ -145,7 +145,7 @@ class EffectFormatsTest {
         LongFunction<ClientSessionTable.Outcome> at = millis -> keys.apply(
                 EntryInfo.of(millis, Instant.ofEpochMilli(millis)),
                 1,
-                new EffectEntry.Keyed(millis + 100, new byte[] {'k'}, new byte[0]),
+                new EffectLogEntry.Keyed(millis + 100, new byte[] {'k'}, new byte[0]),
                 machine);
 
         assertThat(at.apply(10)).isEqualTo(new ClientSessionTable.Outcome.Applied(10L));
@@ -182,6 +182,6 @@ class EffectFormatsTest {
                 EffectReportCodec::decodeGaps);
         ByteWriter positions = new ByteWriter();
         state(0).positions().write(positions);
-        mutate(positions.toByteArray(), bytes -> MessagePositions.read(new ByteReader(bytes)));
+        mutate(positions.toByteArray(), bytes -> MessageDeliveryPositions.read(new ByteReader(bytes)));
     }
 }

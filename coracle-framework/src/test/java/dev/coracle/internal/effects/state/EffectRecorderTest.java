@@ -24,7 +24,7 @@ class EffectRecorderTest {
 
     private static EffectState after(int level, String calls) {
         EffectState state = new EffectState();
-        state.origin = new EffectOrigin(1, "sender", true, 9);
+        state.origin = new EffectSourceIdentity(1, "sender", true, 9);
         state.outboxes.resolve("s", 2);
         state.digests.start(1);
         state.normalizing = level >= 9;
@@ -101,7 +101,7 @@ class EffectRecorderTest {
     /** These values are in logs and snapshots. Never change them. */
     @Test
     void theFormatsOfLevel9() throws IOException {
-        byte[] entry = new EffectEntry.StartNormalizing().encode();
+        byte[] entry = new EffectLogEntry.StartNormalizing().encode();
         assertThat(entry).containsExactly(4, 17);
         assertThat(EntryEnvelope.RequireVersion.in(entry)).isEqualTo(CompatibilityVersion.NORMALIZED_EFFECTS);
 

@@ -11,9 +11,9 @@ import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.directory.EffectAgreementFile;
+import dev.coracle.internal.directory.VerifiedDigestIndexFile;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.EffectHandler;
+import dev.coracle.internal.state.EffectStateHandler;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,14 +32,14 @@ class RecordedRulesTest {
     private static final Topic<String> NEWS = Topic.of("news", Codec.utf8());
 
     /** A member whose commands are "NAME MILLIS", which schedules, "-NAME", which cancels, and "NAME", which a timer applies. */
-    private static final class Member implements EffectHandler.Commands<Long> {
+    private static final class Member implements EffectStateHandler.Commands<Long> {
         final List<String> fired = new ArrayList<>();
         final ActiveValueStateMachine<String, Long, Long> machine;
         final EffectEntryApplier<String, Long> rules;
         long index;
         long nowMillis = 1000;
 
-        Member(int version, int factor, MatchedDigestStore store) {
+        Member(int version, int factor, VerifiedDigestIndexStore store) {
             machine = new ActiveValueStateMachine<>(0L, Codec.int64(), (value, command, effects) -> {
                 String[] words = command.split(" ", -1);
                 if (words.length == 2) {
@@ -58,15 +58,15 @@ class RecordedRulesTest {
             settings.applicationVersion = version;
             rules = new EffectEntryApplier<>(settings, store);
             rules.onEntry(1);
-            log(new EffectEntry.Begin(1, "a", true, 9));
-            log(new EffectEntry.StartRecording());
+            log(new EffectLogEntry.Begin(1, "a", true, 9));
+            log(new EffectLogEntry.StartRecording());
         }
 
         Member(int version, int factor) {
-            this(version, factor, MatchedDigestStore.NONE);
+            this(version, factor, VerifiedDigestIndexStore.NONE);
         }
 
-        Object log(EffectEntry entry) {
+        Object log(EffectLogEntry entry) {
             Object result = rules.apply(EntryInfo.of(++index, Instant.ofEpochMilli(nowMillis)), entry.encode(), this);
             rules.afterEntry(index);
             return result;
@@ -95,7 +95,7 @@ class RecordedRulesTest {
     @ParameterizedTest
     @CsvSource({"a 100, timer a at 1970-01-01T00:00:00.200Z", "plain, 1 event(s) of news"})
     void aRunningMemberOfAnyVersionReportsADifferenceAndTakesNoSnapshot(String command, String effects) {
-        EffectEntry.Digest recorded =
+        EffectLogEntry.Digest recorded =
                 new Member(2, 1).command(command).rules.state().nextDigest(2);
         for (int version : List.of(1, 2, 3)) {
             Member other = new Member(version, 2).command(command);
@@ -113,17 +113,17 @@ class RecordedRulesTest {
 
     @Test
     void aStartIsRefusedOnlyWhereTheMemberHadAgreed(@TempDir Path directory) {
-        EffectEntry.Digest recorded =
+        EffectLogEntry.Digest recorded =
                 new Member(0, 1).command("a 100").rules.state().nextDigest(0);
-        MatchedDigestStore agreed = new EffectAgreementFile(World.real().disk(), directory.resolve("agreed"), 1);
+        VerifiedDigestIndexStore agreed = new VerifiedDigestIndexFile(World.real().disk(), directory.resolve("agreed"), 1);
         new Member(0, 1, agreed).command("a 100").log(recorded);
         Member changed = new Member(0, 2, agreed).command("a 100");
         assertThat(changed.rules.mayPin()).isFalse();
-        assertThatThrownBy(() -> changed.log(recorded)).isInstanceOf(EffectHandler.MismatchException.class);
-        assertThat(new EffectAgreementFile(World.real().disk(), directory.resolve("agreed"), 2).read())
-                .isEqualTo(MatchedDigestStore.Range.EMPTY);
+        assertThatThrownBy(() -> changed.log(recorded)).isInstanceOf(EffectStateHandler.MismatchException.class);
+        assertThat(new VerifiedDigestIndexFile(World.real().disk(), directory.resolve("agreed"), 2).read())
+                .isEqualTo(VerifiedDigestIndexStore.Range.EMPTY);
 
-        MatchedDigestStore warned = new EffectAgreementFile(World.real().disk(), directory, 1);
+        VerifiedDigestIndexStore warned = new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
         for (int start = 0; start < 2; start++) {
             Member follower = new Member(0, 2, warned).command("a 100");
             follower.log(recorded);
@@ -138,19 +138,19 @@ class RecordedRulesTest {
 
     @Test
     void aRecoveryKeepsOnlyARangeWithinItsLog(@TempDir Path directory) throws Exception {
-        EffectAgreementFile file = EffectAgreementFile.ofReplica(World.real().disk(), directory);
-        file.replace(new MatchedDigestStore.Range(0, 9));
+        VerifiedDigestIndexFile file = VerifiedDigestIndexFile.ofReplica(World.real().disk(), directory);
+        file.replace(new VerifiedDigestIndexStore.Range(0, 9));
         file.beforeRecovery(10);
         assertThat(file.read().last()).isEqualTo(9);
         file.beforeRecovery(8);
-        assertThat(file.read()).isEqualTo(MatchedDigestStore.Range.EMPTY);
+        assertThat(file.read()).isEqualTo(VerifiedDigestIndexStore.Range.EMPTY);
     }
 
     @Test
     void aRolledBackMemberStartsAlthoughTheNewerVersionHadAgreed(@TempDir Path directory) {
-        MatchedDigestStore store = new EffectAgreementFile(World.real().disk(), directory, 1);
+        VerifiedDigestIndexStore store = new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");
-        EffectEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
+        EffectLogEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
         upgraded.log(recorded);
 
         Member rolledBack = new Member(1, 1, store).command("a 100");
@@ -162,7 +162,7 @@ class RecordedRulesTest {
     @Test
     void theSnapshotOfAChangedApplicationKeepsItsMismatchUntilAnotherReplacesIt() throws IOException {
         Member leader = new Member(1, 1).command("a 100");
-        EffectEntry.Digest recorded = leader.rules.state().nextDigest(1);
+        EffectLogEntry.Digest recorded = leader.rules.state().nextDigest(1);
         leader.log(recorded);
 
         Member restored = new Member(1, 1);
@@ -198,8 +198,8 @@ class RecordedRulesTest {
     @Test
     void anOvertakenTimerDoesNotFire() {
         Member member = new Member(0, 1).command("a 100").command("b 200");
-        var first = new EffectEntry.FireTimer("ca", 3, 100, 100, 4);
-        var second = new EffectEntry.FireTimer("cb", 4, 200, 100, 4);
+        var first = new EffectLogEntry.FireTimer("ca", 3, 100, 100, 4);
+        var second = new EffectLogEntry.FireTimer("cb", 4, 200, 100, 4);
         assertThat(member.log(second)).as("the entry before it was lost").isEqualTo(false);
         assertThat(member.command("-a").log(first)).as("cancelled").isEqualTo(false);
         assertThat(member.command("a 50").log(first)).as("replaced").isEqualTo(false);
@@ -215,15 +215,15 @@ class RecordedRulesTest {
     @Test
     void theNamedTimerFiresWhateverItsTimeIsHere() {
         Member member = new Member(0, 1).command("a 9000").command("unknown-to-the-leader 10");
-        member.log(new EffectEntry.FireTimer("ca", 3, 100, 100, 4));
+        member.log(new EffectLogEntry.FireTimer("ca", 3, 100, 100, 4));
         assertThat(member.fired).containsExactly("a");
     }
 
     @Test
     void aClosedGroupAppliesNothingAndKeepsNoRefusal() {
         Member member = new Member(0, 1).command("a 100");
-        var keyed = new EffectEntry.Keyed(9000, new byte[] {1}, Codec.utf8().encode("keyed"));
-        var message = new EffectEntry.Receive(
+        var keyed = new EffectLogEntry.Keyed(9000, new byte[] {1}, Codec.utf8().encode("keyed"));
+        var message = new EffectLogEntry.Receive(
                 0,
                 7,
                 "b",
@@ -231,8 +231,8 @@ class RecordedRulesTest {
                 new EffectId(1, 1, 0),
                 "",
                 new MessagePayload(-1, 0, "type", Codec.utf8().encode("message")).encode());
-        List<EffectEntry> entries = List.of(new EffectEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
-        member.log(new EffectEntry.CloseGroup(2000, 9));
+        List<EffectLogEntry> entries = List.of(new EffectLogEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
+        member.log(new EffectLogEntry.CloseGroup(2000, 9));
         entries.forEach(member::log);
         assertThatThrownBy(() -> member.command("plain")).hasMessage(EffectState.CLOSED);
         assertThat(member.fired).isEmpty();

@@ -11,9 +11,9 @@ import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupRow;
-import dev.coracle.internal.catalogue.GroupTraits;
-import dev.coracle.internal.catalogue.ReplicaRow;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
 import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
@@ -51,7 +51,7 @@ class PlacementPlannerTest {
     private String leaderZone = "";
     private final Set<Long> older = new HashSet<>();
     private final Set<Long> leaderless = new HashSet<>();
-    private final List<FailedMove> failures = new ArrayList<>();
+    private final List<FailedReplicaMove> failures = new ArrayList<>();
 
     /** The heaps of the hosts that report figures, in MiB. Each replica takes 30. */
     private final Map<Long, Long> heaps = new TreeMap<>();
@@ -72,19 +72,19 @@ class PlacementPlannerTest {
                 false));
     }
 
-    private Collection<GroupRow> rows() {
+    private Collection<CatalogueGroupRecord> rows() {
         return catalogue.state().groups().values();
     }
 
-    private HostProfileSurvey survey() {
-        Map<Long, HostProfile> profiles = new TreeMap<>();
+    private HostPlacementInfoSet survey() {
+        Map<Long, HostPlacementInfo> profiles = new TreeMap<>();
         Set<Long> all = rows().stream()
-                .map(GroupRow::id)
+                .map(CatalogueGroupRecord::id)
                 .filter(id -> !leaderless.contains(id))
                 .collect(Collectors.toSet());
         zones.forEach((id, zone) -> profiles.put(
                 id,
-                new HostProfile(
+                new HostPlacementInfo(
                         id,
                         zone,
                         leaderZone,
@@ -97,13 +97,13 @@ class PlacementPlannerTest {
                         zones,
                         id == 1 ? failures : List.of())));
         profiles.keySet().removeAll(silent);
-        return new HostProfileSurvey(List.copyOf(zones.keySet()), profiles, zones, older);
+        return new HostPlacementInfoSet(List.copyOf(zones.keySet()), profiles, zones, older);
     }
 
     private HostResourceReport figures(long host) {
         Map<Long, GroupSize> sizes = catalogue.state().groupsOn(host).stream()
                 .filter(row -> row.target() != host)
-                .collect(Collectors.toMap(GroupRow::id, row -> new GroupSize(30 << 20, 30 << 20)));
+                .collect(Collectors.toMap(CatalogueGroupRecord::id, row -> new GroupSize(30 << 20, 30 << 20)));
         return heaps.containsKey(host)
                 ? new HostResourceReport(
                         new HostRoom(heaps.get(host) << 20, sizes.size() * 30L << 20, -1),
@@ -125,7 +125,7 @@ class PlacementPlannerTest {
 
     private void declare(String name, int shards, int replicas) {
         replicaCounts.put(name, replicas);
-        GroupDeclaration declared = new GroupDeclaration(name, shards, new GroupTraits(name, "", false), 0);
+        GroupDeclaration declared = new GroupDeclaration(name, shards, new ImmutableGroupProperties(name, "", false), 0);
         CatalogueCommand.Declare declare = new CatalogueCommand.Declare(List.of(declared), 1);
         apply(
                 replicas == 0
@@ -150,13 +150,13 @@ class PlacementPlannerTest {
             apply(new Rearrange(steps));
             assertThat(rows().stream()
                             .filter(row -> row.target() != 0)
-                            .collect(Collectors.groupingBy(GroupRow::target, Collectors.counting()))
+                            .collect(Collectors.groupingBy(CatalogueGroupRecord::target, Collectors.counting()))
                             .values())
                     .allMatch(count -> count <= 2);
         }
     }
 
-    private void complete(GroupRow row) {
+    private void complete(CatalogueGroupRecord row) {
         apply(new Settle(row.replicas().stream()
                 .filter(replica -> replica.leaving()
                         ? row.assignment() != null
@@ -263,7 +263,7 @@ class PlacementPlannerTest {
         follow();
         settle();
         assertThat(catalogue.state().group("orders").replicas())
-                .extracting(ReplicaRow::host)
+                .extracting(CatalogueReplicaRecord::host)
                 .containsExactly(2L, 3L, 4L);
 
         addHosts("");
@@ -324,7 +324,7 @@ class PlacementPlannerTest {
                     .as(seed)
                     .allMatch(row -> row.staying().size() == row.assignment().replicas()
                             || row.hosts(false).containsAll(voters));
-            List<GroupRow> many =
+            List<CatalogueGroupRecord> many =
                     rows().stream().filter(row -> row.name().startsWith("many")).toList();
             assertThat(many)
                     .as(seed)
@@ -348,12 +348,12 @@ class PlacementPlannerTest {
         declare("carts", 4, 3);
         addHosts("a");
         heaps.put(1L, 1_000L);
-        failures.add(new FailedMove(1, 4, "a reason", true));
+        failures.add(new FailedReplicaMove(1, 4, "a reason", true));
         apply(new Rearrange(planner().plan(Map.of()).due()));
         PlacementStatus status = status();
         fuzz(status, PlacementStatusCodec.encode(status), PlacementStatusCodec::decode);
-        HostProfile profile = survey().profiles().get(1L);
-        fuzz(profile, profile.encode(), HostProfile::decode);
+        HostPlacementInfo profile = survey().profiles().get(1L);
+        fuzz(profile, profile.encode(), HostPlacementInfo::decode);
     }
 
     @Test
@@ -367,9 +367,9 @@ class PlacementPlannerTest {
         assertThat(details.rooms()).containsEntry(1L, room);
         assertThat(details.sizes()).containsEntry("carts/0", new GroupSize(30 << 20, 30 << 20));
         assertThat(details.zonesAtRisk()).containsOnlyKeys("a");
-        HostProfile profile = HostProfile.decode(replies.get(1));
+        HostPlacementInfo profile = HostPlacementInfo.decode(replies.get(1));
         assertThat(profile.figures().room()).isEqualTo(room);
-        assertThat(profile.failures()).containsExactly(new FailedMove(1, 4, "a reason", true));
+        assertThat(profile.failures()).containsExactly(new FailedReplicaMove(1, 4, "a reason", true));
     }
 
     private static <T> void fuzz(T value, byte[] encoded, RpcCalls.Decoder<T> decoder) {
@@ -454,9 +454,9 @@ class PlacementPlannerTest {
         addHosts("", "", "");
         declare("carts", 4, 3);
         addHosts("");
-        failures.add(new FailedMove(1, 4, "its new replica has stopped", true));
+        failures.add(new FailedReplicaMove(1, 4, "its new replica has stopped", true));
         settle();
-        assertThat(catalogue.state().groupsOn(4)).extracting(GroupRow::id).containsOnly(2L, 3L, 4L);
+        assertThat(catalogue.state().groupsOn(4)).extracting(CatalogueGroupRecord::id).containsOnly(2L, 3L, 4L);
         assertThat(status().isSettled()).isTrue();
     }
 

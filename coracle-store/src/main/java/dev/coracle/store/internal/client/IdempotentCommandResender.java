@@ -1,6 +1,6 @@
 package dev.coracle.store.internal.client;
 
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -18,10 +18,10 @@ public final class IdempotentCommandResender {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final StoreConnection cluster;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final Request.Command command;
     private final long deadlineNanos;
-    private final CompletableFuture<Reply> outcome = new CompletableFuture<>();
+    private final CompletableFuture<StoreResponse> outcome = new CompletableFuture<>();
 
     /** The response to the most recently sent copy. No locking is needed, because the steps run one at a time. */
     private CompletableFuture<?> latest = CompletableFuture.completedFuture(true);
@@ -29,7 +29,7 @@ public final class IdempotentCommandResender {
     private long latestTerm;
 
     private IdempotentCommandResender(
-            StoreConnection cluster, StoreStepScheduler scheduler, Request.Command command, Duration timeout) {
+            StoreConnection cluster, StoreCallbackScheduler scheduler, Request.Command command, Duration timeout) {
         this.cluster = cluster;
         this.scheduler = scheduler;
         this.command = command;
@@ -40,8 +40,8 @@ public final class IdempotentCommandResender {
      * Sends the command repeatedly, and returns a future for the first reply. If the future fails, one of the copies
      * may still be applied, even if the exception says that the command had no effect.
      */
-    public static CompletableFuture<Reply> send(
-            StoreConnection cluster, StoreStepScheduler scheduler, Request.Command command, Duration timeout) {
+    public static CompletableFuture<StoreResponse> send(
+            StoreConnection cluster, StoreCallbackScheduler scheduler, Request.Command command, Duration timeout) {
         IdempotentCommandResender resender = new IdempotentCommandResender(cluster, scheduler, command, timeout);
         resender.sendCopy();
         return resender.outcome;
@@ -55,21 +55,21 @@ public final class IdempotentCommandResender {
         boolean last = timeLeft.toNanos() <= INTERVAL_NANOS || scheduler.isClosed();
         long term = cluster.term();
         if (last || latest.isDone() || term == 0 || term != latestTerm) {
-            CompletableFuture<Reply> copy = cluster.propose(command, timeLeft);
+            CompletableFuture<StoreResponse> copy = cluster.propose(command, timeLeft);
             latest = copy;
             latestTerm = term;
             scheduler.whenAnswered(
                     copy,
                     timeLeft,
                     (reply, failure) -> onAnswer(reply, failure, last),
-                    StoreStepScheduler.failing(outcome));
+                    StoreCallbackScheduler.failing(outcome));
         }
         if (!last) {
-            scheduler.schedule(this::sendCopy, INTERVAL_NANOS, StoreStepScheduler.failing(outcome));
+            scheduler.schedule(this::sendCopy, INTERVAL_NANOS, StoreCallbackScheduler.failing(outcome));
         }
     }
 
-    private void onAnswer(Reply reply, @Nullable Throwable failure, boolean last) {
+    private void onAnswer(StoreResponse reply, @Nullable Throwable failure, boolean last) {
         if (failure == null) {
             outcome.complete(reply);
         } else if (last || !StoreFailures.isUnknown(failure)) {

@@ -2,7 +2,7 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
@@ -42,12 +42,12 @@ public final class LongPollSender {
     static final int SPARE_PLACES = 768;
 
     private final StoreConnection cluster;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final BooleanSupplier stopped;
     private final Consumer<Throwable> onDelay;
     private final Sender waiters = new Sender(LongPollKind.WAITERS);
     private final Sender watches = new Sender(LongPollKind.WATCHES);
-    private final LocalWaiterQueues localQueues = new LocalWaiterQueues();
+    private final LocalLockWaiterQueues localQueues = new LocalLockWaiterQueues();
 
     /**
      * Creates a poll sender.
@@ -56,7 +56,7 @@ public final class LongPollSender {
      */
     LongPollSender(
             StoreConnection cluster,
-            StoreStepScheduler scheduler,
+            StoreCallbackScheduler scheduler,
             BooleanSupplier stopped,
             Consumer<Throwable> onDelay) {
         this.cluster = cluster;
@@ -66,7 +66,7 @@ public final class LongPollSender {
     }
 
     /** Returns the local lock queues, which decide which of this process's waiters need to poll. */
-    public LocalWaiterQueues localQueues() {
+    public LocalLockWaiterQueues localQueues() {
         return localQueues;
     }
 
@@ -74,7 +74,7 @@ public final class LongPollSender {
      * Sends a long poll, and retries while the member is overloaded or starting. Canceling the future stops the
      * retries.
      */
-    public CompletableFuture<Reply> poll(Request.Question question) {
+    public CompletableFuture<StoreResponse> poll(Request.Question question) {
         try {
             var unused = Wire.check(question);
         } catch (StoreException refusal) {
@@ -85,12 +85,12 @@ public final class LongPollSender {
         return poll;
     }
 
-    private final class Poll extends CompletableFuture<Reply> {
+    private final class Poll extends CompletableFuture<StoreResponse> {
         final Request.Question question;
         final int places;
         final long sinceNanos;
         volatile Duration timeout = TIMEOUT;
-        volatile @Nullable CompletableFuture<Reply> sent;
+        volatile @Nullable CompletableFuture<StoreResponse> sent;
 
         /** Whether this poll currently counts toward the limit on polls in flight. Guarded by its {@link Sender}. */
         boolean hasPlaces;
@@ -104,7 +104,7 @@ public final class LongPollSender {
         @Override
         public boolean cancel(boolean interrupt) {
             boolean canceled = super.cancel(interrupt);
-            CompletableFuture<Reply> last = sent;
+            CompletableFuture<StoreResponse> last = sent;
             // Cancel the request only if the member is in this process. A remote member cannot be told of the
             // cancellation, so the poll counts as in flight until its response arrives.
             if (last != null && cluster.member().isPresent()) {
@@ -155,7 +155,7 @@ public final class LongPollSender {
 
         private void send(Poll poll) {
             try {
-                CompletableFuture<Reply> sent = stopped.getAsBoolean()
+                CompletableFuture<StoreResponse> sent = stopped.getAsBoolean()
                         ? CompletableFuture.failedFuture(StoreFailures.stopped())
                         : cluster.poll(poll.question, poll.timeout);
                 poll.sent = sent;
@@ -167,11 +167,11 @@ public final class LongPollSender {
             }
         }
 
-        private void onAnswer(Poll poll, Reply reply, @Nullable Throwable failure) {
+        private void onAnswer(Poll poll, StoreResponse reply, @Nullable Throwable failure) {
             release(poll);
             RuntimeException problem = failure != null
                     ? RaftException.of(failure)
-                    : reply instanceof Reply.Refused refused
+                    : reply instanceof StoreResponse.Refused refused
                             ? new StoreException(refused.kind(), refused.text())
                             : null;
             boolean timedOut = problem instanceof RaftException raft && raft.kind() == RaftException.Kind.TIMED_OUT;

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
@@ -14,11 +14,11 @@ final class PendingRequestQuota {
     private static final int MAX_REQUESTS = 4096;
 
     private final long maxBytes;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private int requests;
     private long bytes;
 
-    PendingRequestQuota(long maxBytes, StoreStepScheduler scheduler) {
+    PendingRequestQuota(long maxBytes, StoreCallbackScheduler scheduler) {
         this.maxBytes = maxBytes;
         this.scheduler = scheduler;
     }
@@ -27,7 +27,7 @@ final class PendingRequestQuota {
      * Sends a request, or fails as overloaded if the quota is used up. The request's share of the quota is released
      * before the returned future completes.
      */
-    CompletableFuture<Reply> within(int sizeBytes, Supplier<CompletableFuture<Reply>> request) {
+    CompletableFuture<StoreResponse> within(int sizeBytes, Supplier<CompletableFuture<StoreResponse>> request) {
         Room room = new Room(sizeBytes);
         if (!maybeTake(room)) {
             return CompletableFuture.failedFuture(StoreFailures.retryable(
@@ -36,7 +36,7 @@ final class PendingRequestQuota {
                             + " bytes of them pending, which is the limit; wait for some to end"));
         }
         try {
-            CompletableFuture<Reply> pending = request.get();
+            CompletableFuture<StoreResponse> pending = request.get();
             scheduler.whenDone(pending, () -> {
                 release(room);
                 try {
@@ -47,7 +47,7 @@ final class PendingRequestQuota {
             });
         } catch (RuntimeException | Error thrown) {
             release(room);
-            StoreStepScheduler.failing(room.outcome).accept(thrown);
+            StoreCallbackScheduler.failing(room.outcome).accept(thrown);
         }
         return room.outcome;
     }
@@ -72,7 +72,7 @@ final class PendingRequestQuota {
     /** One request's share of the quota. It is released only once, even if the releasing step runs again. */
     private static final class Room {
         final int sizeBytes;
-        final CompletableFuture<Reply> outcome = new CompletableFuture<>();
+        final CompletableFuture<StoreResponse> outcome = new CompletableFuture<>();
         boolean taken;
 
         Room(int sizeBytes) {

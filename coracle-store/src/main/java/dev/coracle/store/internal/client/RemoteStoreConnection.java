@@ -4,7 +4,7 @@ import dev.coracle.ClientSession;
 import dev.coracle.Raft;
 import dev.coracle.RaftClient;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.Optional;
@@ -13,30 +13,30 @@ import org.jspecify.annotations.Nullable;
 
 /** Connects a process that is not a member to the store, through a {@link RaftClient}. */
 public final class RemoteStoreConnection implements StoreConnection {
-    private final RaftClient<Request, Reply> client;
+    private final RaftClient<Request, StoreResponse> client;
     private volatile boolean closed;
 
-    public RemoteStoreConnection(RaftClient<Request, Reply> client) {
+    public RemoteStoreConnection(RaftClient<Request, StoreResponse> client) {
         this.client = client;
     }
 
     @Override
-    public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
+    public CompletableFuture<StoreResponse> propose(Request.Command command, Duration timeout) {
         return client.propose(command, timeout);
     }
 
     @Override
-    public CompletableFuture<ClientSession<Request, Reply>> openSession() {
+    public CompletableFuture<ClientSession<Request, StoreResponse>> openSession() {
         return client.openSession();
     }
 
     @Override
-    public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
         return client.query(question, timeout);
     }
 
     @Override
-    public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout) {
         return client.poll(question, timeout);
     }
 

@@ -17,9 +17,9 @@ public final class StoreCallTracer {
     private static final String GROUP = "store";
 
     private final @Nullable RequestObserver observer;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
 
-    StoreCallTracer(@Nullable RequestObserver observer, StoreStepScheduler scheduler) {
+    StoreCallTracer(@Nullable RequestObserver observer, StoreCallbackScheduler scheduler) {
         this.observer = observer;
         this.scheduler = scheduler;
     }
@@ -40,7 +40,7 @@ public final class StoreCallTracer {
             CompletableFuture<T> result = TracedCall.within(call, begin);
             // Observe the inner future, so that the application's callbacks do not delay the end of the trace.
             scheduler.whenDone(
-                    result instanceof ApplicationFuture<T> shown ? shown.outcome : result,
+                    result instanceof StoreResultFuture<T> shown ? shown.outcome : result,
                     (value, failure) -> call.end(
                             isNotAcquired(kind, value, failure)
                                     ? RequestObserver.Trace.NOT_ACQUIRED

@@ -4,7 +4,7 @@ import dev.coracle.ClientSession;
 import dev.coracle.Raft;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,23 +17,23 @@ import org.jspecify.annotations.Nullable;
  */
 public interface StoreConnection extends AutoCloseable {
     /** Proposes a command outside of any session. */
-    CompletableFuture<Reply> propose(Request.Command command, Duration timeout);
+    CompletableFuture<StoreResponse> propose(Request.Command command, Duration timeout);
 
     /**
      * Sends one attempt of a request. If this process has too many writes in flight, the attempt fails with the
      * retryable refusal {@link StoreRefusalPhrase#STARTING} instead.
      */
-    default CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
+    default CompletableFuture<StoreResponse> pace(Request request, Supplier<CompletableFuture<StoreResponse>> send) {
         return send.get();
     }
 
-    CompletableFuture<ClientSession<Request, Reply>> openSession();
+    CompletableFuture<ClientSession<Request, StoreResponse>> openSession();
 
     /** Runs a linearizable query. */
-    CompletableFuture<Reply> ask(Request.Question question, Duration timeout);
+    CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout);
 
     /** Sends a long-poll query. The response may come from a member that lags behind the leader. */
-    CompletableFuture<Reply> poll(Request.Question question, Duration timeout);
+    CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout);
 
     /** Returns whether the member or client has stopped permanently, so that all further requests fail. */
     boolean hasStopped();

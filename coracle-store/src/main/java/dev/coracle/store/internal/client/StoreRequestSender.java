@@ -4,7 +4,7 @@ import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
@@ -27,9 +27,9 @@ public final class StoreRequestSender {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final StoreConnection cluster;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final Duration timeout;
-    private final SessionPool sessions;
+    private final ClientSessionPool sessions;
     private final PendingRequestQuota quota;
     private final LongPollSender polls;
     private final StoreCallTracer traces;
@@ -38,14 +38,14 @@ public final class StoreRequestSender {
 
     public StoreRequestSender(
             StoreConnection cluster,
-            StoreStepScheduler scheduler,
+            StoreCallbackScheduler scheduler,
             Duration timeout,
             @Nullable RequestObserver observer) {
         traces = new StoreCallTracer(observer, scheduler);
         this.cluster = cluster;
         this.scheduler = scheduler;
         this.timeout = timeout;
-        sessions = new SessionPool(cluster, scheduler, timeout);
+        sessions = new ClientSessionPool(cluster, scheduler, timeout);
         quota = new PendingRequestQuota(32 << 20, scheduler);
         polls = new LongPollSender(cluster, scheduler, this::hasStopped, this::warnOfRetry);
         nextWarningNanos = new AtomicLong(scheduler.nanoTime());
@@ -56,19 +56,19 @@ public final class StoreRequestSender {
     }
 
     /** Returns the scheduler on which callers run the steps that follow a request. */
-    public StoreStepScheduler scheduler() {
+    public StoreCallbackScheduler scheduler() {
         return scheduler;
     }
 
     /**
      * Proposes a command in a client session, which retries it as needed and ensures that it is applied at most once.
      */
-    public CompletableFuture<Reply> once(Request.Command command, Duration limit) {
+    public CompletableFuture<StoreResponse> once(Request.Command command, Duration limit) {
         return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
     }
 
     /** Proposes a command without a session. An unknown outcome is reported to the caller. */
-    public CompletableFuture<Reply> propose(Request.Command command, Duration limit) {
+    public CompletableFuture<StoreResponse> propose(Request.Command command, Duration limit) {
         return send(command, limit, timeLeft -> cluster.propose(command, timeLeft.get()));
     }
 
@@ -76,14 +76,14 @@ public final class StoreRequestSender {
      * Proposes an idempotent command, such as a lease renewal. It needs no session, and is resent if the leader
      * changes.
      */
-    public CompletableFuture<Reply> repeat(Request.Command command, Duration limit) {
+    public CompletableFuture<StoreResponse> repeat(Request.Command command, Duration limit) {
         return send(
                 command,
                 limit,
                 timeLeft -> IdempotentCommandResender.send(cluster, scheduler, command, timeLeft.get()));
     }
 
-    public CompletableFuture<Reply> ask(Request.Question question) {
+    public CompletableFuture<StoreResponse> ask(Request.Question question) {
         return send(question, timeout, timeLeft -> cluster.ask(question, timeLeft.get()));
     }
 
@@ -91,7 +91,7 @@ public final class StoreRequestSender {
      * Runs a query that does not count toward this process's limit on pending requests. Use it only for the few reads
      * that verify that this process still holds its locks.
      */
-    public CompletableFuture<Reply> check(Request.Question question, Duration limit) {
+    public CompletableFuture<StoreResponse> check(Request.Question question, Duration limit) {
         return begin(timeLeft -> cluster.ask(question, timeLeft.get()), limit);
     }
 
@@ -143,10 +143,10 @@ public final class StoreRequestSender {
 
     /** Sends one attempt of a request. */
     private interface Sender {
-        CompletableFuture<Reply> send(Supplier<Duration> timeLeft);
+        CompletableFuture<StoreResponse> send(Supplier<Duration> timeLeft);
     }
 
-    private CompletableFuture<Reply> send(Request request, Duration limit, Sender sender) {
+    private CompletableFuture<StoreResponse> send(Request request, Duration limit, Sender sender) {
         int sizeBytes;
         try {
             sizeBytes = Wire.check(request);
@@ -159,17 +159,17 @@ public final class StoreRequestSender {
                 : quota.within(sizeBytes, () -> begin(paced, limit));
     }
 
-    private CompletableFuture<Reply> begin(Sender sender, Duration limit) {
-        CompletableFuture<Reply> outcome = new CompletableFuture<>();
+    private CompletableFuture<StoreResponse> begin(Sender sender, Duration limit) {
+        CompletableFuture<StoreResponse> outcome = new CompletableFuture<>();
         try {
             tryOnce(sender, scheduler.nanoTime() + limit.toNanos(), outcome);
         } catch (Error thrown) {
-            StoreStepScheduler.failing(outcome).accept(thrown);
+            StoreCallbackScheduler.failing(outcome).accept(thrown);
         }
         return outcome;
     }
 
-    private void tryOnce(Sender sender, long deadlineNanos, CompletableFuture<Reply> outcome) {
+    private void tryOnce(Sender sender, long deadlineNanos, CompletableFuture<StoreResponse> outcome) {
         if (hasStopped()) {
             outcome.completeExceptionally(StoreFailures.stopped());
             return;
@@ -182,16 +182,16 @@ public final class StoreRequestSender {
                 (reply, failure) -> {
                     if (failure != null) {
                         onFailure(failure, sender, deadlineNanos, outcome);
-                    } else if (reply instanceof Reply.Refused refused) {
+                    } else if (reply instanceof StoreResponse.Refused refused) {
                         outcome.completeExceptionally(new StoreException(refused.kind(), refused.text()));
                     } else {
                         outcome.complete(reply);
                     }
                 },
-                StoreStepScheduler.failing(outcome));
+                StoreCallbackScheduler.failing(outcome));
     }
 
-    private void onFailure(Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<Reply> outcome) {
+    private void onFailure(Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<StoreResponse> outcome) {
         RaftException raft = RaftException.of(failure);
         boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
                 && raft.certainty() != RaftException.Certainty.UNKNOWN;
@@ -207,7 +207,7 @@ public final class StoreRequestSender {
             scheduler.schedule(
                     () -> tryOnce(sender, deadlineNanos, outcome),
                     expired ? 0 : PAUSE_NANOS,
-                    StoreStepScheduler.failing(outcome));
+                    StoreCallbackScheduler.failing(outcome));
         }
     }
 
@@ -215,7 +215,7 @@ public final class StoreRequestSender {
      * Fails a request because the store has not started. If the local member is still waiting for the other initial
      * members, its status request fails with a message that names them, and this method reuses that message.
      */
-    private void failAsNotStarted(CompletableFuture<Reply> outcome) {
+    private void failAsNotStarted(CompletableFuture<StoreResponse> outcome) {
         CompletableFuture<?> status = cluster.member()
                 .filter(member -> member.term() == 0)
                 .<CompletableFuture<?>>map(Raft::statusAsync)
@@ -229,6 +229,6 @@ public final class StoreRequestSender {
                                 ? String.valueOf(RaftException.of(failure).getMessage())
                                 : "the store has not started in time, or its heaps hold no more writes at once;"
                                         + " does a majority of its members run?")),
-                StoreStepScheduler.failing(outcome));
+                StoreCallbackScheduler.failing(outcome));
     }
 }

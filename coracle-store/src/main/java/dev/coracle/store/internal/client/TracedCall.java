@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The trace of one application call, which may involve several requests and threads. It is the <em>current</em> call of
- * each thread that works on it, and {@link StoreStepScheduler} passes it from step to step. The member or client reports each
+ * each thread that works on it, and {@link StoreCallbackScheduler} passes it from step to step. The member or client reports each
  * request's leaders and retries to the current call, so background work such as lease renewal starts no traces.
  */
 public final class TracedCall {

@@ -6,8 +6,8 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.model.KeyNames;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,14 +31,14 @@ public final class WatchManager {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
 
     private final StoreRequestSender requests;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final Executor listeners;
     private final Set<Subscription> open = Collections.synchronizedSet(new LinkedHashSet<>());
 
     public WatchManager(StoreRequestSender requests, Executor callbacks) {
         this.requests = requests;
         scheduler = requests.scheduler();
-        listeners = new ListenerExecutor(callbacks);
+        listeners = new WatchListenerExecutor(callbacks);
     }
 
     /** Starts a watch that delivers all events from the given revision on, with one listener call per revision. */
@@ -77,7 +77,7 @@ public final class WatchManager {
         private volatile @Nullable Throwable endedBy;
 
         /** The most recent long poll, which is canceled when the watch ends. */
-        private volatile @Nullable CompletableFuture<Reply> polled;
+        private volatile @Nullable CompletableFuture<StoreResponse> polled;
 
         /** The future that {@link #ended()} returned last. Guarded by {@code this}. */
         private @Nullable CompletableFuture<Watch> shown;
@@ -106,7 +106,7 @@ public final class WatchManager {
 
         void load(Consumer<List<KeyValue>> listener) {
             incomplete.clear();
-            step(() -> PagedRead.of(requests, Op.get(span)), () -> load(listener), content -> {
+            step(() -> PagedKeyRangeRead.of(requests, Op.get(span)), () -> load(listener), content -> {
                 listener.accept(content.result().entries());
                 poll(new Request.Cursor(content.clusterId(), content.result().revision() + 1, 0));
             });
@@ -114,7 +114,7 @@ public final class WatchManager {
 
         void poll(Request.Cursor from) {
             step(() -> ask(from), () -> poll(from), reply -> {
-                Reply.Changes changes = (Reply.Changes) reply;
+                StoreResponse.Changes changes = (StoreResponse.Changes) reply;
                 for (Event event : changes.events()) {
                     deliverBefore(event.revision());
                     incomplete.add(event);
@@ -124,8 +124,8 @@ public final class WatchManager {
             });
         }
 
-        private CompletableFuture<Reply> ask(Request.Cursor from) {
-            CompletableFuture<Reply> poll = requests.polls().poll(new Request.AwaitChanges(span, from));
+        private CompletableFuture<StoreResponse> ask(Request.Cursor from) {
+            CompletableFuture<StoreResponse> poll = requests.polls().poll(new Request.AwaitChanges(span, from));
             polled = poll;
             if (over.isDone()) {
                 poll.cancel(false);
@@ -184,7 +184,7 @@ public final class WatchManager {
 
         private void finish() {
             open.remove(this);
-            CompletableFuture<Reply> last = polled;
+            CompletableFuture<StoreResponse> last = polled;
             if (last != null) {
                 last.cancel(false);
             }
@@ -192,7 +192,7 @@ public final class WatchManager {
             if (failure == null) {
                 ended.complete(this);
             } else if (ended.completeExceptionally(new CompletionException(failure))) {
-                LOG.warn("the watch of {} has ended", KeyNames.quote(span.key()), failure);
+                LOG.warn("the watch of {} has ended", StructureKeyNaming.quote(span.key()), failure);
             }
         }
 

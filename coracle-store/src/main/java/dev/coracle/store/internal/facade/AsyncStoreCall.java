@@ -1,8 +1,8 @@
 package dev.coracle.store.internal.facade;
 
 import dev.coracle.RaftException;
-import dev.coracle.store.internal.client.ApplicationFuture;
-import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.StoreResultFuture;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.TracedCall;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class AsyncStoreCall<R> {
     /** The future that is returned to the application. No further step starts after it has completed. */
-    final ApplicationFuture<R> result;
+    final StoreResultFuture<R> result;
 
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final @Nullable TracedCall traced = TracedCall.current();
 
-    AsyncStoreCall(StoreStepScheduler scheduler) {
+    AsyncStoreCall(StoreCallbackScheduler scheduler) {
         this.scheduler = scheduler;
-        result = new ApplicationFuture<>(scheduler.callbacks());
+        result = new StoreResultFuture<>(scheduler.callbacks());
     }
 
     /** Completes the call with the result of applying a function to a request's response. */

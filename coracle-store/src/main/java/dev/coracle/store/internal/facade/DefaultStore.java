@@ -17,16 +17,16 @@ import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.client.DefaultKeys;
+import dev.coracle.store.internal.client.StoreKeyValueClient;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.WatchManager;
-import dev.coracle.store.internal.lock.DefaultLockDirectory;
+import dev.coracle.store.internal.lock.LockListingService;
 import dev.coracle.store.internal.lock.LeaseKeeper;
 import dev.coracle.store.internal.lock.LockManager;
-import dev.coracle.store.internal.model.KeyNames;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.Objects;
@@ -43,7 +43,7 @@ public final class DefaultStore implements Store {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     private final StoreConnection cluster;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final StoreRequestSender requests;
     private final WatchManager watches;
     private final Keys keys;
@@ -66,7 +66,7 @@ public final class DefaultStore implements Store {
                 world,
                 leaseTtl,
                 requestTimeout,
-                ProcessNames.UNNAMED,
+                DefaultProcessNameProvider.UNNAMED,
                 () -> CompletableFuture.completedFuture(true),
                 null);
     }
@@ -85,14 +85,14 @@ public final class DefaultStore implements Store {
             Supplier<CompletableFuture<?>> roleCheck,
             @Nullable RequestObserver observer) {
         this.cluster = cluster;
-        scheduler = new StoreStepScheduler(world);
+        scheduler = new StoreCallbackScheduler(world);
         requests = new StoreRequestSender(cluster, scheduler, requestTimeout, observer);
         watches = new WatchManager(requests, scheduler.callbacks());
-        keys = DefaultKeys.forStructures(requests, watches);
-        applicationKeys = DefaultKeys.forApplication(requests, watches);
+        keys = StoreKeyValueClient.forStructures(requests, watches);
+        applicationKeys = StoreKeyValueClient.forApplication(requests, watches);
         keeper = new LeaseKeeper(requests, cluster, world.clock(), leaseTtl, processName);
         locks = new LockManager(requests, scheduler, keeper);
-        directory = new DefaultLockDirectory(DefaultKeys.forDirectory(requests, watches), roleCheck, scheduler, keeper);
+        directory = new LockListingService(StoreKeyValueClient.forDirectory(requests, watches), roleCheck, scheduler, keeper);
     }
 
     /** Returns the member or client through which this store reaches the cluster. */
@@ -107,32 +107,32 @@ public final class DefaultStore implements Store {
 
     @Override
     public FencedLock lock(String name) {
-        return locks.lock(KeyNames.escape(name));
+        return locks.lock(StructureKeyNaming.escape(name));
     }
 
     @Override
     public FencedLock lockAt(String name) {
-        return locks.lock(KeyNames.check(name));
+        return locks.lock(StructureKeyNaming.check(name));
     }
 
     @Override
     public Election election(String name) {
-        return locks.election(KeyNames.escape(name), keys, watches);
+        return locks.election(StructureKeyNaming.escape(name), keys, watches);
     }
 
     @Override
     public Election electionAt(String name) {
-        return locks.election(KeyNames.check(name), keys, watches);
+        return locks.election(StructureKeyNaming.check(name), keys, watches);
     }
 
     @Override
     public FencedReadWriteLock readWriteLock(String name) {
-        return locks.readWriteLock(KeyNames.escape(name));
+        return locks.readWriteLock(StructureKeyNaming.escape(name));
     }
 
     @Override
     public FencedSemaphore semaphore(String name, int permits) {
-        return locks.semaphore(KeyNames.escape(name), permits);
+        return locks.semaphore(StructureKeyNaming.escape(name), permits);
     }
 
     @Override
@@ -162,7 +162,7 @@ public final class DefaultStore implements Store {
 
     @Override
     public StoreStatus status() {
-        return ((Reply.Status) scheduler.join(
+        return ((StoreResponse.Status) scheduler.join(
                         requests.traces().of(RequestObserver.Kind.QUERY, () -> requests.ask(new Request.Status()))))
                 .status();
     }

@@ -6,21 +6,21 @@ import dev.coracle.store.Keys;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.model.CounterValueParser;
-import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.util.concurrent.CompletableFuture;
 
 /** Implements {@link Counter} as a single key of the store. */
 final class KeyBackedCounter implements Counter {
     private final ByteString key;
     private final Keys keys;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
 
-    KeyBackedCounter(String name, Keys keys, StoreStepScheduler scheduler) {
+    KeyBackedCounter(String name, Keys keys, StoreCallbackScheduler scheduler) {
         this.keys = keys;
         this.scheduler = scheduler;
-        key = KeyNames.utf8("name", "counter:" + KeyNames.escape(name));
+        key = StructureKeyNaming.utf8("name", "counter:" + StructureKeyNaming.escape(name));
     }
 
     @Override

@@ -15,9 +15,9 @@ import dev.coracle.store.StoreMap;
 import dev.coracle.store.Watch;
 import dev.coracle.store.internal.client.StoreCallTracer;
 import dev.coracle.store.internal.client.StoreFailures;
-import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.WatchManager;
-import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,7 +37,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
     private final Codec<V> values;
     private final Keys keys;
     private final WatchManager watches;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final Duration timeout;
     private final StoreCallTracer traces;
 
@@ -46,7 +46,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
             Codec<V> values,
             Keys keys,
             WatchManager watches,
-            StoreStepScheduler scheduler,
+            StoreCallbackScheduler scheduler,
             Duration timeout,
             StoreCallTracer traces) {
         this.traces = traces;
@@ -55,7 +55,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
         this.watches = watches;
         this.scheduler = scheduler;
         this.timeout = timeout;
-        prefix = KeyNames.utf8("name", "map:" + KeyNames.escape(name) + "/");
+        prefix = StructureKeyNaming.utf8("name", "map:" + StructureKeyNaming.escape(name) + "/");
     }
 
     @Override
@@ -201,7 +201,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
         if (scheduler.nanoTime() - startNanos >= timeout.toNanos()) {
             throw StoreFailures.retryable(
                     RaftException.Kind.TIMED_OUT,
-                    "key: others kept changing " + KeyNames.quote(keyOf(key)) + " for " + timeout.toMillis()
+                    "key: others kept changing " + StructureKeyNaming.quote(keyOf(key)) + " for " + timeout.toMillis()
                             + " ms; use a lock or a counter");
         }
     }
@@ -284,7 +284,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
     }
 
     private ByteString keyOf(String key) {
-        return prefix.concat(KeyNames.utf8("key", key));
+        return prefix.concat(StructureKeyNaming.utf8("key", key));
     }
 
     private Span spanOf(String key) {
@@ -300,7 +300,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
             return values.decode(entry.value().toByteArray());
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "the value of " + KeyNames.quote(entry.key()) + " does not fit the map's codec: " + e.getMessage(),
+                    "the value of " + StructureKeyNaming.quote(entry.key()) + " does not fit the map's codec: " + e.getMessage(),
                     e);
         }
     }

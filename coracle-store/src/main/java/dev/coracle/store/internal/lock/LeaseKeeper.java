@@ -5,8 +5,8 @@ import dev.coracle.store.internal.client.IdempotentCommandResender;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreStepScheduler;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ public final class LeaseKeeper {
 
     private final StoreRequestSender requests;
     private final StoreConnection cluster;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final Clock clock;
     private final Duration ttl;
     private final String processName;
@@ -78,7 +78,7 @@ public final class LeaseKeeper {
             // Use a session, so that the grant is resent if the leader changes.
             newest = scheduler.map(
                     requests.once(new Request.Grant(0, ttl.toMillis()), halfTtlOr(requests.timeout())),
-                    reply -> keep((Reply.OfLease) reply, sentNanos));
+                    reply -> keep((StoreResponse.OfLease) reply, sentNanos));
         }
         return newest;
     }
@@ -87,8 +87,8 @@ public final class LeaseKeeper {
         return Collections.min(List.of(ttl.dividedBy(2), limit));
     }
 
-    private ProcessLease keep(Reply.OfLease granted, long sentNanos) {
-        ProcessInfoPublisher presence = new ProcessInfoPublisher(granted.lease().id(), processName, requests);
+    private ProcessLease keep(StoreResponse.OfLease granted, long sentNanos) {
+        LockOwnerInfoPublisher presence = new LockOwnerInfoPublisher(granted.lease().id(), processName, requests);
         ProcessLease lease = new ProcessLease(granted, sentNanos, presence, clock);
         scheduler.schedule(new Renewals(lease, sentNanos)::tick, 0);
         return lease;
@@ -113,7 +113,7 @@ public final class LeaseKeeper {
     public CompletableFuture<?> checkHolds() {
         Optional<ProcessLease> lease = granted();
         return lease.isPresent()
-                ? new LockHoldVerifier(lease.get(), requests, ttl).round()
+                ? new LockOwnershipVerifier(lease.get(), requests, ttl).round()
                 : CompletableFuture.completedFuture(true);
     }
 
@@ -133,18 +133,18 @@ public final class LeaseKeeper {
         });
     }
 
-    private record Renewal(long sentNanos, CompletableFuture<Reply> reply) {}
+    private record Renewal(long sentNanos, CompletableFuture<StoreResponse> reply) {}
 
     /** Renews one lease periodically, until the lease is lost or abandoned. Used only on the timer thread. */
     private final class Renewals {
         private final ProcessLease lease;
         private final List<Renewal> unanswered = new ArrayList<>();
-        private final LockHoldVerifier checks;
+        private final LockOwnershipVerifier checks;
         private long nextNanos;
 
         Renewals(ProcessLease lease, long grantSentNanos) {
             this.lease = lease;
-            checks = new LockHoldVerifier(lease, requests, ttl);
+            checks = new LockOwnershipVerifier(lease, requests, ttl);
             nextNanos = grantSentNanos + ttl.toNanos() / 4;
         }
 
@@ -188,7 +188,7 @@ public final class LeaseKeeper {
                 nextNanos = scheduler.nanoTime();
                 return true;
             }
-            if (renewal.reply.join() instanceof Reply.OfLease renewed && renewed.clusterId() == lease.clusterId) {
+            if (renewal.reply.join() instanceof StoreResponse.OfLease renewed && renewed.clusterId() == lease.clusterId) {
                 lease.confirm(renewal.sentNanos);
                 nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
             } else {

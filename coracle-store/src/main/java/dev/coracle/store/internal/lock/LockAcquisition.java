@@ -6,11 +6,11 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.LocalWaiterQueues;
+import dev.coracle.store.internal.client.LocalLockWaiterQueues;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreStepScheduler;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call to acquire a lock or a semaphore permit. It adds a key (a {@link LockClaim}) to the lock's queue, waits
+ * One call to acquire a lock or a semaphore permit. It adds a key (a {@link LockQueueEntry}) to the lock's queue, waits
  * until that key is first, and starts over if the key is lost. If an exception occurs, the call fails and the key is
  * deleted.
  */
@@ -46,12 +46,12 @@ final class LockAcquisition {
      * A successful acquisition: the entry in the lock's queue, and the fencing token, which is the create revision of
      * that entry's key.
      */
-    record Won(LockClaim claim, long token) {}
+    record Won(LockQueueEntry claim, long token) {}
 
     /** The result of the call, which is empty if it timed out. Completing this future externally aborts the call. */
     final CompletableFuture<Optional<Won>> outcome = new CompletableFuture<>();
 
-    private final LockAdmissionRule admission;
+    private final LockGrantPolicy admission;
     private final Span rivals;
     private final ByteString value;
     private final long timeoutNanos;
@@ -68,28 +68,28 @@ final class LockAcquisition {
 
     private final LeaseKeeper keeper;
     private final StoreRequestSender requests;
-    private final StoreStepScheduler scheduler;
-    private final LocalWaiterQueues localQueues;
-    private final LockClaimFactory claims;
-    private final Consumer<Throwable> onError = StoreStepScheduler.failing(outcome);
+    private final StoreCallbackScheduler scheduler;
+    private final LocalLockWaiterQueues localQueues;
+    private final LockQueueEntryFactory claims;
+    private final Consumer<Throwable> onError = StoreCallbackScheduler.failing(outcome);
 
     /**
      * This call's entry in the lock's queue, or null. One thread sets this field and then checks {@link #outcome},
      * while another completes the outcome and then reads this field. If the call is aborted, at least one of them
      * therefore sees that the entry must be removed.
      */
-    private final AtomicReference<@Nullable LockClaim> current = new AtomicReference<>();
+    private final AtomicReference<@Nullable LockQueueEntry> current = new AtomicReference<>();
 
     private volatile boolean answered;
 
     LockAcquisition(
-            LockAdmissionRule admission,
+            LockGrantPolicy admission,
             ByteString value,
             long timeoutNanos,
             LeaseKeeper keeper,
             StoreRequestSender requests,
-            StoreStepScheduler scheduler,
-            LockClaimFactory claims) {
+            StoreCallbackScheduler scheduler,
+            LockQueueEntryFactory claims) {
         this.admission = admission;
         this.value = value;
         this.timeoutNanos = timeoutNanos;
@@ -121,7 +121,7 @@ final class LockAcquisition {
     }
 
     private void withdrawUnlessWon() {
-        LockClaim claim = current.getAndSet(null);
+        LockQueueEntry claim = current.getAndSet(null);
         if (claim != null) {
             var unused = claim.withdraw();
         }
@@ -196,7 +196,7 @@ final class LockAcquisition {
     }
 
     private void enqueue(ProcessLease lease) {
-        LockClaim claim = claims.create(lease, admission);
+        LockQueueEntry claim = claims.create(lease, admission);
         Op.Txn txn = admission.entry(Op.put(claim.waitingKey, value).withLease(lease.id), timeoutNanos != 0);
         if (outcome.isDone() || !lease.maybeAdd(claim)) {
             later(this::enqueue);
@@ -214,7 +214,7 @@ final class LockAcquisition {
         }
     }
 
-    private void onPlaced(LockClaim claim, Result.Txn result, @Nullable Throwable failure) {
+    private void onPlaced(LockQueueEntry claim, Result.Txn result, @Nullable Throwable failure) {
         if (failure != null) {
             if (!claim.lease.isValid()) {
                 beginAgain(claim);
@@ -239,7 +239,7 @@ final class LockAcquisition {
     }
 
     /** Waits until no other waiter of this process is ahead of the given one in the lock's queue. */
-    private void awaitOlderOnes(LockClaim claim, long createRevision) {
+    private void awaitOlderOnes(LockQueueEntry claim, long createRevision) {
         Runnable leave = () -> localQueues.leave(rivals, createRevision);
         // Register the cleanup before joining, so that an error cannot leave this waiter blocking the local queue.
         scheduler.whenDone(claim.lost, leave);
@@ -251,12 +251,12 @@ final class LockAcquisition {
         }
     }
 
-    private void awaitTurn(LockClaim claim, long createRevision) {
+    private void awaitTurn(LockQueueEntry claim, long createRevision) {
         // If the lease is lost, every waiter that uses it is notified and starts over, so there is nothing to do here.
         if (!isCurrent(claim) || !claim.lease.isValid()) {
             return;
         }
-        CompletableFuture<Reply> poll =
+        CompletableFuture<StoreResponse> poll =
                 requests.polls().poll(new Request.AwaitTurn(rivals, claim.waitingKey, createRevision));
         if (poll.isDone()) {
             // Continue in a new task to avoid deep recursion: a whole queue may finish together, each waiter waking the
@@ -267,19 +267,19 @@ final class LockAcquisition {
         }
     }
 
-    private void takeTurn(LockClaim claim, long createRevision, CompletableFuture<Reply> poll) {
+    private void takeTurn(LockQueueEntry claim, long createRevision, CompletableFuture<StoreResponse> poll) {
         scheduler.whenDone(
                 poll,
                 (turn, failure) -> {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
-                    } else if (turn == Reply.Turn.FIRST) {
+                    } else if (turn == StoreResponse.Turn.FIRST) {
                         // For a semaphore, do not wake the other local waiters yet. They can proceed only after this
                         // first waiter has granted them permits.
                         leaveQueue(claim, createRevision, !claim.movesKey());
-                    } else if (turn == Reply.Turn.GONE && claim.movesKey()) {
+                    } else if (turn == StoreResponse.Turn.GONE && claim.movesKey()) {
                         leaveQueue(claim, createRevision, true);
-                    } else if (turn == Reply.Turn.GONE) {
+                    } else if (turn == StoreResponse.Turn.GONE) {
                         beginAgain(claim);
                     } else {
                         awaitTurn(claim, createRevision);
@@ -294,7 +294,7 @@ final class LockAcquisition {
      * @param inGroup whether other waiters, such as further readers, may be able to acquire the lock together with this
      *     one
      */
-    private void leaveQueue(LockClaim claim, long createRevision, boolean inGroup) {
+    private void leaveQueue(LockQueueEntry claim, long createRevision, boolean inGroup) {
         admit(claim, createRevision, false);
         if (inGroup && admission.admitsGroups() && localQueues.isNextAsleep(rivals, createRevision)) {
             wakeGroup();
@@ -312,7 +312,7 @@ final class LockAcquisition {
                 (reply, failure) -> {
                     if (failure == null) {
                         Result.Get read = (Result.Get)
-                                ((Reply.Ran) reply).result().results().get(0);
+                                ((StoreResponse.Ran) reply).result().results().get(0);
                         localQueues.wakeBefore(
                                 rivals,
                                 read.first().map(KeyValue::createRevision).orElse(read.revision() + 1));
@@ -321,7 +321,7 @@ final class LockAcquisition {
                 thrown -> {});
     }
 
-    private void admit(LockClaim claim, long createRevision, boolean free) {
+    private void admit(LockQueueEntry claim, long createRevision, boolean free) {
         if (!isCurrent(claim)) {
             return;
         }
@@ -343,11 +343,11 @@ final class LockAcquisition {
         scheduler.schedule(step, 0, onError);
     }
 
-    private boolean isCurrent(LockClaim claim) {
+    private boolean isCurrent(LockQueueEntry claim) {
         return claim.equals(current.get());
     }
 
-    private void win(LockClaim claim, long token) {
+    private void win(LockQueueEntry claim, long token) {
         // Allocate the result first. Running out of memory after clearing "current" would leave a key that nobody
         // deletes.
         Optional<Won> won = Optional.of(new Won(claim, token));
@@ -358,7 +358,7 @@ final class LockAcquisition {
         }
     }
 
-    private void beginAgain(LockClaim claim) {
+    private void beginAgain(LockQueueEntry claim) {
         if (current.compareAndSet(claim, null)) {
             var unused = claim.withdraw();
             enqueue();

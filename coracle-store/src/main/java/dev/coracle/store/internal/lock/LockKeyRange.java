@@ -6,7 +6,7 @@ import dev.coracle.store.LockState.Kind;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -29,8 +29,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
     private static final Pattern CLAIM = Pattern.compile("(?s).+/0*(\\p{XDigit}{1,16})(?:-\\d+)?");
 
     private static final Pattern OF_READ_WRITE =
-            Pattern.compile(KeyNames.READ_WRITE_LOCKS + "([^/]+)/(read|write)/[^/]+");
-    private static final Pattern OF_SEMAPHORE = Pattern.compile(KeyNames.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
+            Pattern.compile(StructureKeyNaming.READ_WRITE_LOCKS + "([^/]+)/(read|write)/[^/]+");
+    private static final Pattern OF_SEMAPHORE = Pattern.compile(StructureKeyNaming.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
 
     /** The first holders and waiters of a lock in queue order, and the number of further keys that are not listed. */
     record Content(List<KeyValue> holders, List<KeyValue> waiters, long unlisted) {}
@@ -42,8 +42,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
             return null;
         }
         String text = key.toStringUtf8();
-        if (text.startsWith(KeyNames.SHEDLOCK)) {
-            return new LockKeyRange(Kind.SHEDLOCK, text.substring(KeyNames.SHEDLOCK.length()), Span.of(key));
+        if (text.startsWith(StructureKeyNaming.SHEDLOCK)) {
+            return new LockKeyRange(Kind.SHEDLOCK, text.substring(StructureKeyNaming.SHEDLOCK.length()), Span.of(key));
         }
         Matcher claim = CLAIM.matcher(text);
         if (!claim.matches() || Long.parseUnsignedLong(claim.group(1), 16) != entry.lease()) {
@@ -58,28 +58,28 @@ record LockKeyRange(Kind kind, String name, Span span) {
             return inParent(Kind.SEMAPHORE, semaphore, folder);
         }
         return new LockKeyRange(
-                Kind.LOCK, KeyNames.unescape(text.substring(0, text.lastIndexOf('/'))), Span.prefix(folder));
+                Kind.LOCK, StructureKeyNaming.unescape(text.substring(0, text.lastIndexOf('/'))), Span.prefix(folder));
     }
 
     private static LockKeyRange inParent(Kind kind, Matcher parts, ByteString folder) {
         ByteString parent = folder.substring(0, folder.size() - parts.group(2).length() - 1);
-        return new LockKeyRange(kind, KeyNames.unescape(parts.group(1)), Span.prefix(parent));
+        return new LockKeyRange(kind, StructureKeyNaming.unescape(parts.group(1)), Span.prefix(parent));
     }
 
     /** Returns the key ranges that contain all locks whose names begin with the given prefix. */
     static List<Span> spansOfPrefix(String prefix) {
-        return spans(prefix, "", Span.prefix(KeyNames.SHEDLOCK + prefix));
+        return spans(prefix, "", Span.prefix(StructureKeyNaming.SHEDLOCK + prefix));
     }
 
     /** Returns the key ranges that contain the locks of all kinds with the given name. */
     static List<Span> spansOfName(String name) {
-        return spans(name, "/", Span.of(KeyNames.SHEDLOCK + name));
+        return spans(name, "/", Span.of(StructureKeyNaming.SHEDLOCK + name));
     }
 
     private static List<Span> spans(String name, String end, Span shedLock) {
-        String escaped = KeyNames.escapePrefix(name);
+        String escaped = StructureKeyNaming.escapePrefix(name);
         return Stream.concat(
-                        Stream.of(name, escaped, KeyNames.READ_WRITE_LOCKS + escaped, KeyNames.SEMAPHORES + escaped)
+                        Stream.of(name, escaped, StructureKeyNaming.READ_WRITE_LOCKS + escaped, StructureKeyNaming.SEMAPHORES + escaped)
                                 .map(start -> Span.prefix(start + end)),
                         Stream.of(shedLock))
                 .distinct()
@@ -92,7 +92,7 @@ record LockKeyRange(Kind kind, String name, Span span) {
      */
     Op.Txn read(int limit) {
         return kind == Kind.SEMAPHORE
-                ? Op.all(oldest(below(KeyNames.HELD), limit), oldest(below(KeyNames.WAITING), limit))
+                ? Op.all(oldest(below(StructureKeyNaming.HELD), limit), oldest(below(StructureKeyNaming.WAITING), limit))
                 : Op.all(oldest(span, 2L * limit));
     }
 
@@ -131,7 +131,7 @@ record LockKeyRange(Kind kind, String name, Span span) {
      */
     Op.Txn readHolder(long token) {
         Op.Get own = new Op.Get(
-                kind == Kind.SEMAPHORE ? below(KeyNames.HELD) : span,
+                kind == Kind.SEMAPHORE ? below(StructureKeyNaming.HELD) : span,
                 0,
                 1,
                 Op.Get.Sort.KEY,
@@ -139,7 +139,7 @@ record LockKeyRange(Kind kind, String name, Span span) {
                 Op.Get.Content.KEYS,
                 new Op.Get.Bounds(token, token),
                 Op.Get.Bounds.NONE);
-        return Op.all(own, oldest(span, 1), oldest(below(KeyNames.WRITE), 1));
+        return Op.all(own, oldest(span, 1), oldest(below(StructureKeyNaming.WRITE), 1));
     }
 
     /**
@@ -160,6 +160,6 @@ record LockKeyRange(Kind kind, String name, Span span) {
     }
 
     boolean isReader(KeyValue entry) {
-        return kind == Kind.READ_WRITE_LOCK && below(KeyNames.READ).contains(entry.key());
+        return kind == Kind.READ_WRITE_LOCK && below(StructureKeyNaming.READ).contains(entry.key());
     }
 }

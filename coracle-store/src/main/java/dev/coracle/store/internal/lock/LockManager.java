@@ -13,9 +13,9 @@ import dev.coracle.store.StoreActivity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.StoreLogging;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreStepScheduler;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.WatchManager;
-import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,53 +34,53 @@ public final class LockManager {
     private static final Duration MAX_TIMEOUT = Duration.ofDays(36_500);
 
     private final StoreRequestSender requests;
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
     private final LeaseKeeper keeper;
     private final ReentrantHoldCounts threadHolds = new ReentrantHoldCounts();
-    private final LockClaimFactory claims;
+    private final LockQueueEntryFactory claims;
     private final AtomicInteger holders = new AtomicInteger();
     private final AtomicInteger waiters = new AtomicInteger();
     private final AtomicLong lostHolds = new AtomicLong();
 
-    public LockManager(StoreRequestSender requests, StoreStepScheduler scheduler, LeaseKeeper keeper) {
+    public LockManager(StoreRequestSender requests, StoreCallbackScheduler scheduler, LeaseKeeper keeper) {
         this.requests = requests;
         this.scheduler = scheduler;
-        claims = new LockClaimFactory(requests);
+        claims = new LockQueueEntryFactory(requests);
         this.keeper = keeper;
     }
 
     /** Returns the lock whose keys have the prefix {@code name/}. */
     public FencedLock lock(String name) {
-        return new QueuedLock(exclusive(name), threadHolds);
+        return new QueueBasedLock(exclusive(name), threadHolds);
     }
 
     private AcquisitionQueue exclusive(String name) {
-        Span queue = Span.prefix(KeyNames.utf8("name", name + "/"));
-        return new AcquisitionQueue(new FifoAdmissionRule(queue, queue));
+        Span queue = Span.prefix(StructureKeyNaming.utf8("name", name + "/"));
+        return new AcquisitionQueue(new FifoLockGrantPolicy(queue, queue));
     }
 
     /** Returns the read-write lock with the given name, which must already be escaped. */
     public FencedReadWriteLock readWriteLock(String name) {
-        String prefix = KeyNames.READ_WRITE_LOCKS + name + "/";
-        Span all = Span.prefix(KeyNames.utf8("name", prefix));
-        Span readers = Span.prefix(prefix + KeyNames.READ);
-        Span writers = Span.prefix(prefix + KeyNames.WRITE);
+        String prefix = StructureKeyNaming.READ_WRITE_LOCKS + name + "/";
+        Span all = Span.prefix(StructureKeyNaming.utf8("name", prefix));
+        Span readers = Span.prefix(prefix + StructureKeyNaming.READ);
+        Span writers = Span.prefix(prefix + StructureKeyNaming.WRITE);
         return new LockPair(
-                QueuedLock.forReaders(
-                        new AcquisitionQueue(new FifoAdmissionRule(readers, writers)), threadHolds, writers),
-                QueuedLock.forWriters(new AcquisitionQueue(new FifoAdmissionRule(writers, all)), threadHolds, readers));
+                QueueBasedLock.forReaders(
+                        new AcquisitionQueue(new FifoLockGrantPolicy(readers, writers)), threadHolds, writers),
+                QueueBasedLock.forWriters(new AcquisitionQueue(new FifoLockGrantPolicy(writers, all)), threadHolds, readers));
     }
 
     private record LockPair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
 
     /** Returns the semaphore with the given name, which must already be escaped. */
     public FencedSemaphore semaphore(String name, int permits) {
-        SemaphoreAdmissionRule admission = new SemaphoreAdmissionRule(name, permits, requests);
-        return new QueuedSemaphore(new AcquisitionQueue(admission), admission);
+        SemaphoreGrantPolicy admission = new SemaphoreGrantPolicy(name, permits, requests);
+        return new QueueBasedSemaphore(new AcquisitionQueue(admission), admission);
     }
 
     public Election election(String name, Keys keys, WatchManager watches) {
-        return new QueuedElection(exclusive(name), keys, watches, scheduler);
+        return new QueueBasedLeaderElection(exclusive(name), keys, watches, scheduler);
     }
 
     public StoreActivity activity(@Nullable StoreStatus status) {
@@ -101,9 +101,9 @@ public final class LockManager {
         /** The prefix of the holders' keys. */
         final Span queue;
 
-        private final LockAdmissionRule admission;
+        private final LockGrantPolicy admission;
 
-        private AcquisitionQueue(LockAdmissionRule admission) {
+        private AcquisitionQueue(LockGrantPolicy admission) {
             this.admission = admission;
             queue = admission.holders();
         }
@@ -111,7 +111,7 @@ public final class LockManager {
         /**
          * Adds a key with the given value to the queue, and blocks until it holds the lock. Returns empty on timeout.
          */
-        Optional<QueuedHold> enter(ByteString value, long timeoutNanos) throws InterruptedException {
+        Optional<AcquiredLockHandle> enter(ByteString value, long timeoutNanos) throws InterruptedException {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
@@ -137,7 +137,7 @@ public final class LockManager {
          * Blocks until the lock is acquired or the timeout expires. Ignores interrupts, but preserves the interrupt
          * flag.
          */
-        Optional<QueuedHold> enterUninterruptibly(long timeoutNanos) {
+        Optional<AcquiredLockHandle> enterUninterruptibly(long timeoutNanos) {
             LockAcquisition acquisition = newAcquisition(ByteString.EMPTY, timeoutNanos);
             try {
                 begin(acquisition);
@@ -162,9 +162,9 @@ public final class LockManager {
         }
 
         private <T> CompletableFuture<T> enterAsync(
-                ByteString value, long timeoutNanos, Function<Optional<QueuedHold>, T> result) {
+                ByteString value, long timeoutNanos, Function<Optional<AcquiredLockHandle>, T> result) {
             LockAcquisition acquisition = newAcquisition(value, timeoutNanos);
-            CompletableFuture<Optional<QueuedHold>> held = scheduler.map(acquisition.outcome, this::holdOf);
+            CompletableFuture<Optional<AcquiredLockHandle>> held = scheduler.map(acquisition.outcome, this::holdOf);
             try {
                 CompletableFuture<T> shown =
                         scheduler.forApplication(scheduler.map(held, result), () -> discard(acquisition, held));
@@ -180,7 +180,7 @@ public final class LockManager {
          * Cancels an acquisition whose result can no longer be delivered to the application, and releases the lock if
          * it was already acquired. Idempotent.
          */
-        private void discard(LockAcquisition acquisition, CompletableFuture<Optional<QueuedHold>> held) {
+        private void discard(LockAcquisition acquisition, CompletableFuture<Optional<AcquiredLockHandle>> held) {
             acquisition.outcome.cancel(false);
             scheduler.whenDone(held, () -> {
                 if (held.isCompletedExceptionally()) {
@@ -204,13 +204,13 @@ public final class LockManager {
             });
         }
 
-        private Optional<QueuedHold> finish(LockAcquisition acquisition) {
+        private Optional<AcquiredLockHandle> finish(LockAcquisition acquisition) {
             return holdOf(scheduler.join(acquisition.outcome));
         }
 
-        private Optional<QueuedHold> holdOf(Optional<LockAcquisition.Won> outcome) {
+        private Optional<AcquiredLockHandle> holdOf(Optional<LockAcquisition.Won> outcome) {
             return outcome.map(won -> {
-                QueuedHold hold = new QueuedHold(
+                AcquiredLockHandle hold = new AcquiredLockHandle(
                         won, scheduler, requests.timeout(), holders::decrementAndGet, reason -> onLoss(won, reason));
                 holders.incrementAndGet();
                 return hold;
@@ -231,7 +231,7 @@ public final class LockManager {
 
         private void onLoss(LockAcquisition.Won won, String reason) {
             lostHolds.incrementAndGet();
-            LOG.warn("the hold of {} with token {} is lost: {}", KeyNames.quote(queue.key()), won.token(), reason);
+            LOG.warn("the hold of {} with token {} is lost: {}", StructureKeyNaming.quote(queue.key()), won.token(), reason);
         }
     }
 }

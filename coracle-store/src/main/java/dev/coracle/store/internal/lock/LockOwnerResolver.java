@@ -25,7 +25,7 @@ final class LockOwnerResolver {
     private static final int MAX_TEXT_CHARS = 200;
 
     /**
-     * The length at which values are truncated. A value of {@link ProcessInfoKeys} is always shorter, but any client can
+     * The length at which values are truncated. A value of {@link LockOwnerInfoKeys} is always shorter, but any client can
      * write longer ones.
      */
     private static final int MAX_VALUE_BYTES = 16 << 10;
@@ -59,7 +59,7 @@ final class LockOwnerResolver {
 
     private CompletableFuture<Contender> describe(
             LockKeyRange queue, KeyValue entry, @Nullable Instant since, String value) {
-        return value(ProcessInfoKeys.name(entry.lease()))
+        return value(LockOwnerInfoKeys.name(entry.lease()))
                 .thenApply(name -> new Contender(
                         entry.createRevision(),
                         entry.lease(),
@@ -75,8 +75,8 @@ final class LockOwnerResolver {
         ProcessLease.Held own = ownHolds.get(token);
         return own != null && own.claim().key.equals(entry.key())
                 ? CompletableFuture.completedFuture(Optional.of(Instant.ofEpochMilli(own.sinceMillis())))
-                : value(ProcessInfoKeys.times(entry.lease(), ProcessInfoKeys.groupOf(token)))
-                        .thenApply(times -> times.map(text -> ProcessInfoKeys.since(text, token)));
+                : value(LockOwnerInfoKeys.times(entry.lease(), LockOwnerInfoKeys.groupOf(token)))
+                        .thenApply(times -> times.map(text -> LockOwnerInfoKeys.since(text, token)));
     }
 
     /**

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.lock;
 
-import dev.coracle.store.internal.client.StoreStepScheduler;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -16,19 +16,19 @@ import java.util.function.Supplier;
 final class LockRequestThrottle {
     private static final int MAX_RUNNING = 1024;
 
-    private final StoreStepScheduler scheduler;
+    private final StoreCallbackScheduler scheduler;
 
     /** The requests in flight. Guarded by {@code this}, like {@link #waiting}. */
     private final Set<Call> running = new HashSet<>();
 
     private final Set<Call> waiting = new LinkedHashSet<>();
 
-    LockRequestThrottle(StoreStepScheduler scheduler) {
+    LockRequestThrottle(StoreCallbackScheduler scheduler) {
         this.scheduler = scheduler;
     }
 
     /** Sends a request immediately, or queues it if the maximum number of requests is already in flight. */
-    CompletableFuture<Reply> send(Supplier<CompletableFuture<Reply>> request) {
+    CompletableFuture<StoreResponse> send(Supplier<CompletableFuture<StoreResponse>> request) {
         Call call = new Call(request);
         scheduler.whenDone(call.reply, () -> leave(call));
         // Start in a scheduler step, so that an error always fails the reply and frees the slot.
@@ -39,7 +39,7 @@ final class LockRequestThrottle {
                         call.start();
                     }
                 },
-                StoreStepScheduler.failing(call.reply));
+                StoreCallbackScheduler.failing(call.reply));
         return call.reply;
     }
 
@@ -60,17 +60,17 @@ final class LockRequestThrottle {
             Call next = waiting.iterator().next();
             running.add(next);
             // Start in a new task to avoid deep recursion, since all queued calls may fail immediately.
-            scheduler.schedule(next::start, 0, StoreStepScheduler.failing(next.reply));
+            scheduler.schedule(next::start, 0, StoreCallbackScheduler.failing(next.reply));
             waiting.remove(next);
         }
         running.remove(call);
     }
 
     private final class Call {
-        final CompletableFuture<Reply> reply = new CompletableFuture<>();
-        private final Supplier<CompletableFuture<Reply>> request;
+        final CompletableFuture<StoreResponse> reply = new CompletableFuture<>();
+        private final Supplier<CompletableFuture<StoreResponse>> request;
 
-        Call(Supplier<CompletableFuture<Reply>> request) {
+        Call(Supplier<CompletableFuture<StoreResponse>> request) {
             this.request = request;
         }
 
@@ -80,7 +80,7 @@ final class LockRequestThrottle {
                     (answer, failure) -> {
                         var unused = failure == null ? reply.complete(answer) : reply.completeExceptionally(failure);
                     },
-                    StoreStepScheduler.failing(reply));
+                    StoreCallbackScheduler.failing(reply));
         }
     }
 }

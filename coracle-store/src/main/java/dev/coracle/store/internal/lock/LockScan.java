@@ -22,7 +22,7 @@ final class LockScan {
     private static final int MAX_READS = 50;
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
     private static final List<Span> WITHOUT_LOCKS =
-            List.of(Span.prefix("map:"), Span.prefix("counter:"), Span.prefix(ProcessInfoKeys.PREFIX));
+            List.of(Span.prefix("map:"), Span.prefix("counter:"), Span.prefix(LockOwnerInfoKeys.PREFIX));
 
     /**
      * One page of locks found by a scan.

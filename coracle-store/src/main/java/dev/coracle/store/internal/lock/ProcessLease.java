@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.lock;
 
 import dev.coracle.node.Clock;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,11 +21,11 @@ final class ProcessLease {
     private static final String NOT_RENEWED = "its lease was not renewed in time";
 
     /** A held lock, with the time of its acquisition by the wall clock and by the monotonic clock. */
-    record Held(LockClaim claim, long token, long sinceMillis, long sinceNanos) {}
+    record Held(LockQueueEntry claim, long token, long sinceMillis, long sinceNanos) {}
 
     final long id;
     final long clusterId;
-    final ProcessInfoPublisher presence;
+    final LockOwnerInfoPublisher presence;
     private final Clock clock;
     private final long validNanos;
 
@@ -41,12 +41,12 @@ final class ProcessLease {
      * The lock holders and waiters that use this lease. Each is removed when it gives up its key, or when it is
      * notified that the lease was abandoned.
      */
-    private final Set<LockClaim> claims = new LinkedHashSet<>();
+    private final Set<LockQueueEntry> claims = new LinkedHashSet<>();
 
     /** The lock holders that use this lease. Each of them is also in {@link #claims}. */
-    private final Map<LockClaim, Held> holds = new LinkedHashMap<>();
+    private final Map<LockQueueEntry, Held> holds = new LinkedHashMap<>();
 
-    ProcessLease(Reply.OfLease granted, long sentNanos, ProcessInfoPublisher presence, Clock clock) {
+    ProcessLease(StoreResponse.OfLease granted, long sentNanos, LockOwnerInfoPublisher presence, Clock clock) {
         this.presence = presence;
         this.clock = clock;
         id = granted.lease().id();
@@ -76,7 +76,7 @@ final class ProcessLease {
     }
 
     /** Registers a lock waiter with this lease. Returns false if the lease is no longer valid. */
-    synchronized boolean maybeAdd(LockClaim claim) {
+    synchronized boolean maybeAdd(LockQueueEntry claim) {
         return isValid() && claims.add(claim);
     }
 
@@ -84,7 +84,7 @@ final class ProcessLease {
      * Records that a waiter has acquired its lock. Does nothing if the waiter has been removed from this lease in the
      * meantime.
      */
-    synchronized void onHeld(LockClaim claim, long token) {
+    synchronized void onHeld(LockQueueEntry claim, long token) {
         if (claims.contains(claim)) {
             holds.put(claim, new Held(claim, token, clock.timeMillis(), clock.nanoTime()));
         }
@@ -98,7 +98,7 @@ final class ProcessLease {
         return List.copyOf(holds.values());
     }
 
-    synchronized void remove(LockClaim claim) {
+    synchronized void remove(LockQueueEntry claim) {
         holds.remove(claim);
         claims.remove(claim);
         lastUsedNanos = clock.nanoTime();
@@ -132,13 +132,13 @@ final class ProcessLease {
      */
     void abandon(String reason) {
         invalidate(reason);
-        for (LockClaim claim : claims()) {
+        for (LockQueueEntry claim : claims()) {
             claim.lost.complete(lossReason());
             remove(claim);
         }
     }
 
-    private synchronized List<LockClaim> claims() {
+    private synchronized List<LockQueueEntry> claims() {
         return List.copyOf(claims);
     }
 }

@@ -17,16 +17,16 @@ final class ReentrantHoldCounts {
         }
     }
 
-    private record Held(QueuedHold hold, long count) {}
+    private record Held(AcquiredLockHandle hold, long count) {}
 
     private final Map<Owner, Held> held = new ConcurrentHashMap<>();
 
-    Optional<QueuedHold> of(Span queue) {
+    Optional<AcquiredLockHandle> of(Span queue) {
         return Optional.ofNullable(held.get(new Owner(queue))).map(Held::hold);
     }
 
     /** Increments the current thread's hold count for a lock. */
-    void enter(Span queue, QueuedHold hold) {
+    void enter(Span queue, AcquiredLockHandle hold) {
         held.merge(new Owner(queue), new Held(hold, 1), (old, once) -> new Held(hold, old.count + 1));
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * none of this state is replicated. Thread-safe.
  *
  * <p>A write that grows the store is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit,
- * unless it fits in the reserve for locks ({@link LockHeapReserve}). A write is <i>held back</i>, and retried by its client,
+ * unless it fits in the reserve for locks ({@link ReservedHeapForLocks}). A write is <i>held back</i>, and retried by its client,
  * if the space is only taken temporarily by the history or by other writes in flight.
  */
 final class HeapAdmissionGate {
@@ -31,8 +31,8 @@ final class HeapAdmissionGate {
      */
     private static final long HUGE_BYTES = 24 << 20;
 
-    private final RetainedStateTracker earlier;
-    private final LockHeapReserve lockRoom = new LockHeapReserve();
+    private final OldStateHeapEstimator earlier;
+    private final ReservedHeapForLocks lockRoom = new ReservedHeapForLocks();
     private volatile BooleanSupplier leads = () -> false;
 
     /** False while a newly started member is replaying its log, and therefore underestimates the store's size. */
@@ -41,7 +41,7 @@ final class HeapAdmissionGate {
     /** The budgets of the members that have reported their heap sizes. */
     private volatile List<HeapBudget> budgets = List.of();
 
-    /** The total {@link WriteHeapCost} of all admitted commands. Guarded by {@code this}, like the fields below. */
+    /** The total {@link WriteHeapCostEstimator} of all admitted commands. Guarded by {@code this}, like the fields below. */
     private long admitted;
 
     /**
@@ -64,7 +64,7 @@ final class HeapAdmissionGate {
 
     private boolean heldBack;
 
-    HeapAdmissionGate(RetainedStateTracker earlier) {
+    HeapAdmissionGate(OldStateHeapEstimator earlier) {
         this.earlier = earlier;
     }
 
@@ -99,7 +99,7 @@ final class HeapAdmissionGate {
 
     /** Admits a command to the log, or throws a {@link CommandRefusedException}. */
     void admit(Request request, StoreState state) {
-        long cost = leads.getAsBoolean() ? WriteHeapCost.of(request) : 0;
+        long cost = leads.getAsBoolean() ? WriteHeapCostEstimator.of(request) : 0;
         HeapBudget tightest = cost == 0 ? null : tightest(state);
         if (tightest == null) {
             return;
@@ -111,7 +111,7 @@ final class HeapAdmissionGate {
         boolean fits = lockRoom.admits(request, tightest, state) || tightest.freeBytes(state) > 0;
         StoreState.Growth growth = fits ? StoreState.Growth.NONE : growthBy(request, state);
         if (growth == StoreState.Growth.NET) {
-            throw StoreRefusalPhrase.FULL.exception(StoreFullness.ofHeap(tightest, state));
+            throw StoreRefusalPhrase.FULL.exception(StoreCapacityUsage.ofHeap(tightest, state));
         }
         // Old states that snapshots or watches still use are charged only in a single-member cluster, and only beyond
         // the allowance for ordinary compactions.
@@ -147,7 +147,7 @@ final class HeapAdmissionGate {
     /** Refuses a command that alone would exhaust a member's heap, and would do so again on every replay of the log. */
     private void requireRoomForItself(long cost, StoreState state) {
         for (HeapBudget budget : budgets) {
-            if (cost > HUGE_BYTES && cost / WriteHeapCost.COPIES > budget.historyBytes(state)) {
+            if (cost > HUGE_BYTES && cost / WriteHeapCostEstimator.COPIES > budget.historyBytes(state)) {
                 throw StoreRefusalPhrase.FULL.exception("the transaction has too many puts, since " + budget.describe()
                         + "; split it, or restart that member with a larger heap (-Xmx)");
             }
@@ -172,7 +172,7 @@ final class HeapAdmissionGate {
     synchronized void applied(Request request, StoreState before, StoreState after) {
         lockRoom.applied(request, before, after);
         if (pending > 0) {
-            pending = Math.max(0, pending - WriteHeapCost.of(request));
+            pending = Math.max(0, pending - WriteHeapCostEstimator.of(request));
         }
     }
 

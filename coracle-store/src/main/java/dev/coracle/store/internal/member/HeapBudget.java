@@ -64,7 +64,7 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     }
 
     /**
-     * Returns how much space the history and other writes may take before a write with this {@link WriteHeapCost} is held
+     * Returns how much space the history and other writes may take before a write with this {@link WriteHeapCostEstimator} is held
      * back.
      */
     long roomBeside(long cost, StoreState state) {

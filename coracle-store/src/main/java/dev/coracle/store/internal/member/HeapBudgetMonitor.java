@@ -5,7 +5,7 @@ import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.store.Store;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.List;
@@ -40,7 +40,7 @@ final class HeapBudgetMonitor {
      */
     private static final Request BARRIER = new Request.Age(List.of());
 
-    private final Raft<Request, Reply, ?> raft;
+    private final Raft<Request, StoreResponse, ?> raft;
     private final StoreStateMachine machine;
     private final HeapAdmissionGate gate;
     private final MemberHeapSizes heaps;
@@ -57,7 +57,7 @@ final class HeapBudgetMonitor {
     private CompletableFuture<?> duty = CompletableFuture.completedFuture(true);
 
     HeapBudgetMonitor(
-            Raft<Request, Reply, ?> raft, StoreStateMachine machine, Heap own, boolean hosted, long nowNanos) {
+            Raft<Request, StoreResponse, ?> raft, StoreStateMachine machine, Heap own, boolean hosted, long nowNanos) {
         this.raft = raft;
         this.machine = machine;
         gate = machine.gate();
@@ -114,19 +114,19 @@ final class HeapBudgetMonitor {
     }
 
     private void warn(long nowNanos) {
-        StoreFullness fullness = machine.fullness();
+        StoreCapacityUsage fullness = machine.fullness();
         HeapBudget tightest = fullness.tightest();
         if (tightest == null || !gate.hasCaughtUp()) {
             return;
         }
         if (fullness.isHeapFull() && nowNanos - nextWarningNanos >= 0) {
             nextWarningNanos = nowNanos + WARNING_NANOS;
-            LOG.warn("{}{}", StoreRefusalPhrase.FULL.words(), StoreFullness.ofHeap(tightest, fullness.state()));
+            LOG.warn("{}{}", StoreRefusalPhrase.FULL.words(), StoreCapacityUsage.ofHeap(tightest, fullness.state()));
         }
         long limit = fullness.state().limits().liveBytes();
         if (limit > tightest.limitBytes() && limit != warnedLimit) {
             warnedLimit = limit;
-            LOG.warn("{}", StoreFullness.ofLimit(tightest, limit));
+            LOG.warn("{}", StoreCapacityUsage.ofLimit(tightest, limit));
         }
     }
 }

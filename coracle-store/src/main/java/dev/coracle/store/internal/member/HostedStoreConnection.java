@@ -9,7 +9,7 @@ import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.Optional;
@@ -25,7 +25,7 @@ public final class HostedStoreConnection implements StoreConnection {
     private static final StoreCapacity UNKNOWN = new StoreCapacity(false, 0, 0);
 
     private final RaftHost host;
-    private final RaftClient<Request, Reply> client;
+    private final RaftClient<Request, StoreResponse> client;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
     /**
@@ -36,7 +36,7 @@ public final class HostedStoreConnection implements StoreConnection {
     public HostedStoreConnection(RaftHost host) {
         this.host = host;
         try {
-            client = host.client(StoreService.GROUP, StoreService.TYPE);
+            client = host.client(HostedStoreService.GROUP, HostedStoreService.TYPE);
         } catch (IllegalArgumentException undeclared) {
             throw new IllegalArgumentException(
                     "host: it does not run the store; call group(Store.GROUP, Store.TYPE) on the builder of each host",
@@ -45,8 +45,8 @@ public final class HostedStoreConnection implements StoreConnection {
     }
 
     /** Returns this host's replica of the store, or empty if none is running. */
-    public Optional<StoreMember> local() {
-        return host.service(StoreService.GROUP, StoreService.TYPE).map(service -> ((StoreService) service).member());
+    public Optional<RunningStoreMember> local() {
+        return host.service(HostedStoreService.GROUP, HostedStoreService.TYPE).map(service -> ((HostedStoreService) service).member());
     }
 
     /** Returns a future that completes when the store is closed. */
@@ -54,27 +54,27 @@ public final class HostedStoreConnection implements StoreConnection {
         return closed;
     }
 
-    private Optional<StoreMember> serving() {
+    private Optional<RunningStoreMember> serving() {
         return local().filter(member -> member.machine().isReady());
     }
 
     @Override
-    public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
+    public CompletableFuture<StoreResponse> propose(Request.Command command, Duration timeout) {
         return client.propose(command, timeout);
     }
 
     @Override
-    public CompletableFuture<Reply> pace(Request request, Supplier<CompletableFuture<Reply>> send) {
+    public CompletableFuture<StoreResponse> pace(Request request, Supplier<CompletableFuture<StoreResponse>> send) {
         return local().map(member -> member.pace(request, send)).orElseGet(send);
     }
 
     @Override
-    public CompletableFuture<ClientSession<Request, Reply>> openSession() {
+    public CompletableFuture<ClientSession<Request, StoreResponse>> openSession() {
         return client.openSession();
     }
 
     @Override
-    public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
         return serving()
                 .map(member -> member.ask(question, timeout).exceptionallyCompose(this::repeatIfStopped))
                 .orElseGet(() -> client.query(question, timeout));
@@ -84,7 +84,7 @@ public final class HostedStoreConnection implements StoreConnection {
      * Converts the failure of a stopped replica to a retryable refusal, so that the query is sent again, to another
      * host.
      */
-    private CompletableFuture<Reply> repeatIfStopped(Throwable failure) {
+    private CompletableFuture<StoreResponse> repeatIfStopped(Throwable failure) {
         boolean stopped = RaftException.of(failure).kind() == RaftException.Kind.STOPPED;
         return CompletableFuture.failedFuture(stopped ? StoreRefusalPhrase.STARTING.exception() : failure);
     }
@@ -94,7 +94,7 @@ public final class HostedStoreConnection implements StoreConnection {
      * own.
      */
     @Override
-    public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout) {
         return serving().map(member -> member.poll(question, timeout)).orElseGet(() -> client.poll(question, timeout));
     }
 
@@ -105,17 +105,17 @@ public final class HostedStoreConnection implements StoreConnection {
 
     @Override
     public Optional<Raft<?, ?, ?>> member() {
-        return local().flatMap(StoreMember::member);
+        return local().flatMap(RunningStoreMember::member);
     }
 
     @Override
     public @Nullable StoreStatus localStatus() {
-        return local().map(StoreMember::localStatus).orElse(null);
+        return local().map(RunningStoreMember::localStatus).orElse(null);
     }
 
     @Override
     public Optional<StoreCapacity> capacity() {
-        return Optional.of(local().flatMap(StoreMember::capacity).orElse(UNKNOWN));
+        return Optional.of(local().flatMap(RunningStoreMember::capacity).orElse(UNKNOWN));
     }
 
     /** Closes this connection. The host and its replica keep running. */

@@ -43,7 +43,7 @@ final class KeyChangeWaiters {
     private final Set<Wait> all = new LinkedHashSet<>();
 
     /** All registered waits, indexed by key range. */
-    private SpanIntervalTree<Wait> bySpan = new SpanIntervalTree<>();
+    private KeyRangeIntervalTree<Wait> bySpan = new KeyRangeIntervalTree<>();
 
     private long nextId;
 
@@ -64,7 +64,7 @@ final class KeyChangeWaiters {
             return null;
         }
         Wait wait = new Wait(spans, listener, nextId);
-        SpanIntervalTree<Wait> tree = bySpan;
+        KeyRangeIntervalTree<Wait> tree = bySpan;
         for (Span span : spans) {
             tree = tree.plus(span, nextId++, wait);
         }
@@ -78,7 +78,7 @@ final class KeyChangeWaiters {
         if (!all.contains(wait)) {
             return false;
         }
-        SpanIntervalTree<Wait> tree = bySpan;
+        KeyRangeIntervalTree<Wait> tree = bySpan;
         for (int i = 0; i < wait.spans.size(); i++) {
             tree = tree.minus(wait.spans.get(i), wait.firstId + i);
         }

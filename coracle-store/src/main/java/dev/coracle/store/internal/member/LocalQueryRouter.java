@@ -6,7 +6,7 @@ import dev.coracle.World;
 import dev.coracle.store.internal.client.StoreLogging;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
 import dev.coracle.store.internal.client.TracedCall;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -35,7 +35,7 @@ final class LocalQueryRouter {
     /** A linearizable read that tests whether the member keeps up, with the term and time at which it started. */
     private record Probe(CompletableFuture<?> read, long term, long sentNanos) {}
 
-    private final Raft<Request, Reply, ?> raft;
+    private final Raft<Request, StoreResponse, ?> raft;
     private final StoreStateMachine machine;
     private final World world;
 
@@ -43,7 +43,7 @@ final class LocalQueryRouter {
      * The long polls that are waiting on the local member's state. The set is empty while the member is lagging.
      * Guarded by the set itself.
      */
-    private final Set<CompletableFuture<Reply>> polls = new LinkedHashSet<>();
+    private final Set<CompletableFuture<StoreResponse>> polls = new LinkedHashSet<>();
 
     /** Whether the member is lagging. Written by the ticker thread, while it holds the lock on {@link #polls}. */
     private volatile boolean behind;
@@ -57,14 +57,14 @@ final class LocalQueryRouter {
     /** The current probe, or null. Used only on the ticker thread. */
     private @Nullable Probe probe;
 
-    LocalQueryRouter(Raft<Request, Reply, ?> raft, StoreStateMachine machine, World world) {
+    LocalQueryRouter(Raft<Request, StoreResponse, ?> raft, StoreStateMachine machine, World world) {
         this.raft = raft;
         this.machine = machine;
         this.world = world;
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed.
-    CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+    CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
         if (behind) {
             return raft.query(question, timeout);
         }
@@ -81,7 +81,7 @@ final class LocalQueryRouter {
                     }
                     long passedNanos = world.clock().nanoTime() - sentNanos;
                     if (passedNanos < patienceNanos / 2 || passedNanos >= timeout.toNanos()) {
-                        return CompletableFuture.<Reply>failedFuture(failure);
+                        return CompletableFuture.<StoreResponse>failedFuture(failure);
                     }
                     doubted = true;
                     return TracedCall.within(call, () -> raft.query(question, timeout.minusNanos(passedNanos)));
@@ -89,11 +89,11 @@ final class LocalQueryRouter {
                 .thenCompose(Function.identity());
     }
 
-    CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+    CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout) {
         if (!behind) {
-            CompletableFuture<Reply> answer = machine.queryAsync(question, timeout);
+            CompletableFuture<StoreResponse> answer = machine.queryAsync(question, timeout);
             if (answer.isDone() || maybeAdd(answer)) {
-                CompletableFuture<Reply> reply = offTheWorker(answer);
+                CompletableFuture<StoreResponse> reply = offTheWorker(answer);
                 var unused = reply.whenComplete((done, failure) -> forget(answer));
                 return reply;
             }
@@ -102,14 +102,14 @@ final class LocalQueryRouter {
         return raft.poll(question, timeout);
     }
 
-    private boolean maybeAdd(CompletableFuture<Reply> answer) {
+    private boolean maybeAdd(CompletableFuture<StoreResponse> answer) {
         synchronized (polls) {
             return !behind && polls.add(answer);
         }
     }
 
     @SuppressWarnings("CollectionUndefinedEquality") // The futures are deliberately compared by identity.
-    private void forget(CompletableFuture<Reply> answer) {
+    private void forget(CompletableFuture<StoreResponse> answer) {
         // Cancel the poll, so that it no longer counts toward the member's limit on waiting polls.
         answer.cancel(false);
         synchronized (polls) {
@@ -121,7 +121,7 @@ final class LocalQueryRouter {
      * Moves the completion of a query to another thread, so that the caller's steps do not delay the worker that serves
      * all queries.
      */
-    private CompletableFuture<Reply> offTheWorker(CompletableFuture<Reply> answer) {
+    private CompletableFuture<StoreResponse> offTheWorker(CompletableFuture<StoreResponse> answer) {
         return answer.isDone()
                 ? answer
                 : answer.whenCompleteAsync(
@@ -165,7 +165,7 @@ final class LocalQueryRouter {
         if (now == behind) {
             return;
         }
-        List<CompletableFuture<Reply>> open;
+        List<CompletableFuture<StoreResponse>> open;
         synchronized (polls) {
             open = List.copyOf(polls);
             polls.clear();

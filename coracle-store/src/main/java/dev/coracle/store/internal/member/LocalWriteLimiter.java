@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 final class LocalWriteLimiter {
     private final HeapAdmissionGate gate;
 
-    /** The total {@link WriteHeapCost} of the attempts in flight. */
+    /** The total {@link WriteHeapCostEstimator} of the attempts in flight. */
     private final AtomicLong underWay = new AtomicLong();
 
     LocalWriteLimiter(HeapAdmissionGate gate) {
@@ -24,8 +24,8 @@ final class LocalWriteLimiter {
     }
 
     /** Sends one attempt of a write, or refuses it as retryable, as a leader would, if too many are in flight. */
-    CompletableFuture<Reply> pace(Request request, StoreState state, Supplier<CompletableFuture<Reply>> send) {
-        long cost = WriteHeapCost.of(request);
+    CompletableFuture<StoreResponse> pace(Request request, StoreState state, Supplier<CompletableFuture<StoreResponse>> send) {
+        long cost = WriteHeapCostEstimator.of(request);
         HeapBudget tightest = cost == 0 ? null : gate.tightest(state);
         if (tightest == null) {
             return send.get();
@@ -35,7 +35,7 @@ final class LocalWriteLimiter {
             if (underWay.getAndAdd(cost) >= tightest.roomBeside(cost, state)) {
                 return CompletableFuture.failedFuture(StoreRefusalPhrase.STARTING.exception());
             }
-            CompletableFuture<Reply> reply = send.get();
+            CompletableFuture<StoreResponse> reply = send.get();
             var unused = reply.whenComplete((done, failure) -> underWay.addAndGet(-cost));
             sent = true;
             return reply;

@@ -6,7 +6,7 @@ import dev.coracle.node.Clock;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreFailures;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
 import java.util.Comparator;
@@ -77,9 +77,9 @@ final class QueryWorker {
      *
      * @param places how much the query counts toward the limit on waiting queries while it waits for a key change
      */
-    CompletableFuture<Reply> begin(Duration timeLeft, int places, Consumer<PendingQuery> work) {
+    CompletableFuture<StoreResponse> begin(Duration timeLeft, int places, Consumer<PendingQuery> work) {
         if (queued.get() >= MAX_QUEUED) {
-            return CompletableFuture.completedFuture(Reply.Refused.of(overload(MAX_QUEUED, "are queued")));
+            return CompletableFuture.completedFuture(StoreResponse.Refused.of(overload(MAX_QUEUED, "are queued")));
         }
         PendingQuery answer;
         synchronized (this) {
@@ -104,8 +104,8 @@ final class QueryWorker {
      * Returns a retryable refusal for a query that hit an {@link Error}, which may be temporary. Clients would treat an
      * exception as final.
      */
-    static Reply failedWith(Error error) {
-        return new Reply.Refused(
+    static StoreResponse failedWith(Error error) {
+        return new StoreResponse.Refused(
                 StoreException.Kind.OVERLOADED, "the member could not answer: " + error + "; try again");
     }
 
@@ -149,7 +149,7 @@ final class QueryWorker {
 
     /** A pending query and its future reply. */
     final class PendingQuery {
-        private final CompletableFuture<Reply> future = new CompletableFuture<>();
+        private final CompletableFuture<StoreResponse> future = new CompletableFuture<>();
         private final long number;
         private final long deadlineNanos;
 
@@ -174,7 +174,7 @@ final class QueryWorker {
             waitEndNanos = deadlineNanos - timeLeft.toNanos() / 2;
         }
 
-        void complete(Reply reply) {
+        void complete(StoreResponse reply) {
             try {
                 release();
             } finally {
@@ -220,7 +220,7 @@ final class QueryWorker {
                     step.run();
                 }
             } catch (StoreException refusal) {
-                complete(Reply.Refused.of(refusal));
+                complete(StoreResponse.Refused.of(refusal));
             } catch (RuntimeException failure) {
                 fail(failure);
             } catch (Error error) {
@@ -235,7 +235,7 @@ final class QueryWorker {
          * @return false if {@code seen} is no longer the latest state
          * @throws StoreException if the limit on waiting queries has been reached
          */
-        boolean maybeWait(StoreState seen, List<Span> spans, Reply nothingYet, KeyChangeWaiters.Listener again) {
+        boolean maybeWait(StoreState seen, List<Span> spans, StoreResponse nothingYet, KeyChangeWaiters.Listener again) {
             if (now() >= waitEndNanos) {
                 complete(nothingYet);
                 return true;

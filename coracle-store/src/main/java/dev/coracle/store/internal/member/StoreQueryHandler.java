@@ -9,10 +9,10 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.LongPollKind;
-import dev.coracle.store.internal.model.EventPageReader;
+import dev.coracle.store.internal.model.WatchEventPageReader;
 import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.ReadEvaluator;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.RevisionHistory;
 import dev.coracle.store.internal.model.StoreRequestValidator;
@@ -31,14 +31,14 @@ public final class StoreQueryHandler {
     private static final int FAR_REVISIONS = 1000;
 
     private final KeyChangeWaiters waiters;
-    private final LeaseTimer leases;
+    private final LeaseExpiryTracker leases;
     private final LockQueueIndex queues;
     private final QueryWorker reads;
     private final QueryWorker watches;
     private final QueryWorker turns;
 
     StoreQueryHandler(
-            KeyChangeWaiters waiters, LeaseTimer leases, LockQueueIndex queues, World.Threads threads, Clock clock) {
+            KeyChangeWaiters waiters, LeaseExpiryTracker leases, LockQueueIndex queues, World.Threads threads, Clock clock) {
         this.waiters = waiters;
         this.leases = leases;
         this.queues = queues;
@@ -48,7 +48,7 @@ public final class StoreQueryHandler {
     }
 
     /** Runs a query. The reply is a refusal if the query is invalid or the member is overloaded. */
-    CompletableFuture<Reply> answer(StoreState state, Request request, Duration timeLeft) {
+    CompletableFuture<StoreResponse> answer(StoreState state, Request request, Duration timeLeft) {
         try {
             if (request instanceof Request.AwaitTurn turn) {
                 return turns.begin(
@@ -63,7 +63,7 @@ public final class StoreQueryHandler {
                     ? CompletableFuture.completedFuture(read(state, request))
                     : reads.begin(timeLeft, 0, answer -> answer.complete(read(state, request)));
         } catch (StoreException refusal) {
-            return CompletableFuture.completedFuture(Reply.Refused.of(refusal));
+            return CompletableFuture.completedFuture(StoreResponse.Refused.of(refusal));
         } catch (Error error) {
             return CompletableFuture.completedFuture(QueryWorker.failedWith(error));
         }
@@ -88,21 +88,21 @@ public final class StoreQueryHandler {
                                 && get.content() != Op.Get.Content.ENTRIES);
     }
 
-    private Reply read(StoreState state, Request request) {
+    private StoreResponse read(StoreState state, Request request) {
         StoreRequestValidator.check(request);
         if (request instanceof Request.Read read) {
-            return new Reply.Ran(state.clusterId(), ReadEvaluator.bounded().read(state, read.txn()));
+            return new StoreResponse.Ran(state.clusterId(), ReadEvaluator.bounded().read(state, read.txn()));
         } else if (request instanceof Request.Page page) {
-            return new Reply.Ran(state.clusterId(), ReadEvaluator.paged().read(state, Op.all(page.get())));
+            return new StoreResponse.Ran(state.clusterId(), ReadEvaluator.paged().read(state, Op.all(page.get())));
         } else if (request instanceof Request.Inspect inspect) {
             LeaseState lease = state.lease(inspect.id());
             List<ByteString> keys = inspect.withKeys() ? ReadEvaluator.bounded().keysOf(lease) : List.of();
-            return new Reply.OfLease(
+            return new StoreResponse.OfLease(
                     state.clusterId(),
                     state.revision(),
                     new Lease(lease.id(), Duration.ofMillis(lease.ttlMillis()), leases.remaining(lease), keys));
         } else if (request instanceof Request.Status) {
-            return new Reply.Status(state.status());
+            return new StoreResponse.Status(state.status());
         }
         throw new StoreException(StoreException.Kind.INVALID, "request: a command must be proposed, not asked");
     }
@@ -117,13 +117,13 @@ public final class StoreQueryHandler {
                 KeyValue before = queues.before(state.history(), state.revision(), turn.queue(), turn.createRevision());
                 boolean gone = own == null || own.createRevision() != turn.createRevision();
                 if (gone || before == null) {
-                    answer.complete(gone ? Reply.Turn.GONE : Reply.Turn.FIRST);
+                    answer.complete(gone ? StoreResponse.Turn.GONE : StoreResponse.Turn.FIRST);
                     return;
                 }
                 leases.prefer(before.lease());
                 spans.add(Span.of(before.key()));
             }
-            if (answer.maybeWait(state, spans, Reply.Turn.WAITING, (next, quiet) -> awaitTurn(next, turn, answer))) {
+            if (answer.maybeWait(state, spans, StoreResponse.Turn.WAITING, (next, quiet) -> awaitTurn(next, turn, answer))) {
                 return;
             }
         }
@@ -132,7 +132,7 @@ public final class StoreQueryHandler {
     private void awaitChanges(StoreState first, Span span, Request.Cursor from, QueryWorker.PendingQuery answer) {
         Request.Cursor cursor = from;
         for (StoreState state = first; ; state = waiters.state()) {
-            Reply.Changes changes = EventPageReader.read(state, span, cursor, false);
+            StoreResponse.Changes changes = WatchEventPageReader.read(state, span, cursor, false);
             Request.Cursor next = changes.next();
             // Reply when a partly sent revision is complete, because the watch buffers its events until then.
             boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();

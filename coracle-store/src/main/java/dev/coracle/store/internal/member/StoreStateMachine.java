@@ -11,11 +11,11 @@ import dev.coracle.node.Clock;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.model.StoreStateTransition;
-import dev.coracle.store.internal.wire.SnapshotFormat;
+import dev.coracle.store.internal.wire.StoreSnapshotFormat;
 import dev.coracle.store.internal.wire.Wire;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * The store's state machine. It holds the latest {@link StoreState}, and notifies the lease timers and waiting queries of
  * changes.
  */
-public final class StoreStateMachine implements QueryableStateMachine<Request, Reply>, WarningSource {
-    private final LeaseTimer leases;
+public final class StoreStateMachine implements QueryableStateMachine<Request, StoreResponse>, WarningSource {
+    private final LeaseExpiryTracker leases;
     private final KeyChangeWaiters waiters;
-    private final ChangeFeed feed;
-    private final RetainedStateTracker earlier;
+    private final LocalWatchEventFeed feed;
+    private final OldStateHeapEstimator earlier;
     private final HeapAdmissionGate gate;
 
     /**
@@ -52,15 +52,15 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
     private volatile @Nullable StoreQueryHandler questions;
 
     public StoreStateMachine(Clock clock) {
-        leases = new LeaseTimer(clock);
+        leases = new LeaseExpiryTracker(clock);
         waiters = new KeyChangeWaiters(state);
-        feed = new ChangeFeed(state, clock.nanoTime());
-        earlier = new RetainedStateTracker(feed);
+        feed = new LocalWatchEventFeed(state, clock.nanoTime());
+        earlier = new OldStateHeapEstimator(feed);
         gate = new HeapAdmissionGate(earlier);
     }
 
     /** Applies the settings that every member of a store needs, overriding those of the application. */
-    public void configure(RaftBuilder<Request, Reply, ?> builder) {
+    public void configure(RaftBuilder<Request, StoreResponse, ?> builder) {
         builder.kind(ClusterKind.STORE)
                 .commandCheck(this::check)
                 .maxEntryBytes(Wire.MAX_ENTRY_BYTES)
@@ -79,11 +79,11 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
     }
 
     /** Returns the change feed for watches that are served in this process. */
-    public ChangeFeed feed() {
+    public LocalWatchEventFeed feed() {
         return feed;
     }
 
-    LeaseTimer leases() {
+    LeaseExpiryTracker leases() {
         return leases;
     }
 
@@ -95,9 +95,9 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
         return gate;
     }
 
-    StoreFullness fullness() {
+    StoreCapacityUsage fullness() {
         StoreState newest = state;
-        return new StoreFullness(newest, gate.tightest(newest), limitRefused);
+        return new StoreCapacityUsage(newest, gate.tightest(newest), limitRefused);
     }
 
     /** Returns the store's capacity, as far as this member knows it. */
@@ -156,12 +156,12 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
     }
 
     @Override
-    public Reply apply(Request request) {
+    public StoreResponse apply(Request request) {
         throw new UnsupportedOperationException("the store needs the entry of each command");
     }
 
     @Override
-    public Reply apply(Request request, EntryInfo entry) {
+    public StoreResponse apply(Request request, EntryInfo entry) {
         StoreState before = state;
         StoreStateTransition transition = new StoreStateTransition(before, applicable(request, entry), entry);
         StoreState after = transition.state();
@@ -174,7 +174,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
             feed.replace(after);
         }
         earlier.advance(before.history(), after.history());
-        if (transition.reply() instanceof Reply.Refused refused && refused.kind() == StoreException.Kind.FULL) {
+        if (transition.reply() instanceof StoreResponse.Refused refused && refused.kind() == StoreException.Kind.FULL) {
             limitRefused = true;
         } else if (limitRefused) {
             limitRefused =
@@ -186,12 +186,12 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
     }
 
     @Override
-    public Reply query(Request request) {
+    public StoreResponse query(Request request) {
         throw new UnsupportedOperationException("the store answers through queryAsync");
     }
 
     @Override
-    public CompletableFuture<Reply> queryAsync(Request request, Duration timeLeft) {
+    public CompletableFuture<StoreResponse> queryAsync(Request request, Duration timeLeft) {
         if (request instanceof Request.Partial partial) {
             return CompletableFuture.failedFuture(refusal(partial));
         }
@@ -209,7 +209,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, R
 
     @Override
     public void restore(InputStream in) throws IOException {
-        StoreState restored = SnapshotFormat.read(in);
+        StoreState restored = StoreSnapshotFormat.read(in);
         leases.restart(restored);
         waiters.replace(restored);
         feed.replace(restored);

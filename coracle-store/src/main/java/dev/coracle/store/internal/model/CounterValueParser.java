@@ -22,7 +22,7 @@ public final class CounterValueParser {
         } catch (NumberFormatException e) {
             throw new StoreException(
                     StoreException.Kind.NOT_A_NUMBER,
-                    "key: " + KeyNames.quote(entry.key()) + " has the value " + KeyNames.quote(entry.value())
+                    "key: " + StructureKeyNaming.quote(entry.key()) + " has the value " + StructureKeyNaming.quote(entry.value())
                             + ", which must be a decimal long");
         }
     }

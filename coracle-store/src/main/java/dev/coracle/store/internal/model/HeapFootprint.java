@@ -45,7 +45,7 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final HeapFootprint KEY_VALUE = objects(56, 64);
     private static final HeapFootprint BYTE_STRING = objects(24, 24);
 
-    /** The size of an event, including the references to it from its revision and an {@link EventIndex}. */
+    /** The size of an event, including the references to it from its revision and an {@link WatchEventIndex}. */
     private static final HeapFootprint EVENT = objects(36, 56);
 
     /**

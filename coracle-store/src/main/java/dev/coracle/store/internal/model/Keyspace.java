@@ -24,7 +24,7 @@ public final class Keyspace {
     }
 
     public @Nullable KeyValue get(ByteString key) {
-        return tree.get(KeyArrayExtractor.of(key));
+        return tree.get(KeyBackingArrayAccessor.of(key));
     }
 
     /** Returns the entries of a key range in ascending key order. Finding and counting them takes logarithmic time. */
@@ -37,7 +37,7 @@ public final class Keyspace {
     }
 
     private List<KeyValue> single(ByteString key) {
-        KeyValue found = tree.get(KeyArrayExtractor.of(key));
+        KeyValue found = tree.get(KeyBackingArrayAccessor.of(key));
         return found == null ? List.of() : List.of(found);
     }
 
@@ -45,14 +45,14 @@ public final class Keyspace {
         if (span.isEmpty()) {
             return List.of();
         }
-        int end = span.isUnbounded() ? tree.size() : tree.rank(KeyArrayExtractor.of(span.end()));
-        return tree.between(tree.rank(KeyArrayExtractor.of(span.key())), end, descending);
+        int end = span.isUnbounded() ? tree.size() : tree.rank(KeyBackingArrayAccessor.of(span.end()));
+        return tree.between(tree.rank(KeyBackingArrayAccessor.of(span.key())), end, descending);
     }
 
     /** Returns the keyspace that results from applying an event. */
     public Keyspace after(Event event) {
         KeyValue entry = event.entry();
-        return new Keyspace(tree.with(KeyArrayExtractor.of(entry.key()), event.isDeletion() ? null : entry));
+        return new Keyspace(tree.with(KeyBackingArrayAccessor.of(entry.key()), event.isDeletion() ? null : entry));
     }
 
     /** Returns the keyspace that results from applying those events that are in the key range. */
@@ -74,7 +74,7 @@ public final class Keyspace {
             ByteString key = events.get(i).entry().key();
             KeyValue previous = events.get(i).previous();
             if (span.contains(key)) {
-                earlier = earlier.with(KeyArrayExtractor.of(key), previous);
+                earlier = earlier.with(KeyBackingArrayAccessor.of(key), previous);
             }
         }
         return new Keyspace(earlier);

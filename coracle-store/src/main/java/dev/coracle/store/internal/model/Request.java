@@ -22,16 +22,16 @@ public sealed interface Request {
      */
     record Partial(Request known, String unknown) implements Request {}
 
-    /** Runs a transaction. The reply is a {@link Reply.Ran}. */
+    /** Runs a transaction. The reply is a {@link StoreResponse.Ran}. */
     record Write(Op.Txn txn) implements Command {}
 
-    /** Creates a lease. If the ID is 0, the store chooses one. The reply is a {@link Reply.OfLease}. */
+    /** Creates a lease. If the ID is 0, the store chooses one. The reply is a {@link StoreResponse.OfLease}. */
     record Grant(long id, long ttlMillis) implements Command {}
 
-    /** Resets a lease's remaining time to its TTL. The reply is a {@link Reply.OfLease}. */
+    /** Resets a lease's remaining time to its TTL. The reply is a {@link StoreResponse.OfLease}. */
     record Renew(long id) implements Command {}
 
-    /** Ends a lease and deletes its keys. The reply is a {@link Reply.Done}. */
+    /** Ends a lease and deletes its keys. The reply is a {@link StoreResponse.Done}. */
     record Revoke(long id) implements Command {}
 
     /** Subtracts elapsed time from leases, and expires those that have none left. */
@@ -63,22 +63,22 @@ public sealed interface Request {
      */
     record Advertise(long member, String text, List<Long> members) implements Command {}
 
-    /** Runs a read-only transaction. The reply is a {@link Reply.Ran}. */
+    /** Runs a read-only transaction. The reply is a {@link StoreResponse.Ran}. */
     record Read(Op.Txn txn) implements Question {}
 
-    /** Reads the first page of a key range, in ascending key order. The reply is a {@link Reply.Ran}. */
+    /** Reads the first page of a key range, in ascending key order. The reply is a {@link StoreResponse.Ran}. */
     record Page(Op.Get get) implements Question {}
 
-    /** Reads a lease's TTL and remaining time, and optionally its keys. The reply is a {@link Reply.OfLease}. */
+    /** Reads a lease's TTL and remaining time, and optionally its keys. The reply is a {@link StoreResponse.OfLease}. */
     record Inspect(long id, boolean withKeys) implements Question {}
 
-    /** Reads the store's size and limits. The reply is a {@link Reply.Status}. */
+    /** Reads the store's size and limits. The reply is a {@link StoreResponse.Status}. */
     record Status() implements Question {}
 
-    /** Waits until a key is the oldest in a lock's queue, or has been deleted. The reply is a {@link Reply.Turn}. */
+    /** Waits until a key is the oldest in a lock's queue, or has been deleted. The reply is a {@link StoreResponse.Turn}. */
     record AwaitTurn(Span queue, ByteString key, long createRevision) implements Question {}
 
-    /** Waits for events in a key range. The reply is a {@link Reply.Changes}. */
+    /** Waits for events in a key range. The reply is a {@link StoreResponse.Changes}. */
     record AwaitChanges(Span span, Cursor from) implements Question {}
 
     /**

@@ -58,7 +58,7 @@ public final class RevisionHistory {
          * revisions if this revision is the first of a block, and otherwise only this revision. No locking is needed,
          * because concurrent readers build equal indexes.
          */
-        volatile @Nullable EventIndex index;
+        volatile @Nullable WatchEventIndex index;
 
         Revision(@Nullable Keyspace keys, List<Event> events, long total, HeapFootprint sum) {
             this.keys = keys;
@@ -298,24 +298,24 @@ public final class RevisionHistory {
      * whole block.
      */
     @Nullable
-    EventIndex index(long first) {
-        if (first < oldest || newest - first < EventIndex.REVISIONS - 1) {
+    WatchEventIndex index(long first) {
+        if (first < oldest || newest - first < WatchEventIndex.REVISIONS - 1) {
             return null;
         }
-        return indexAt(first, EventIndex.REVISIONS);
+        return indexAt(first, WatchEventIndex.REVISIONS);
     }
 
     /** Returns the index of a single revision, or null if a block starts at that revision. */
     @Nullable
-    EventIndex indexOfOne(long revision) {
-        return revision % EventIndex.REVISIONS == 0 ? null : indexAt(revision, 1);
+    WatchEventIndex indexOfOne(long revision) {
+        return revision % WatchEventIndex.REVISIONS == 0 ? null : indexAt(revision, 1);
     }
 
-    private EventIndex indexAt(long first, int count) {
+    private WatchEventIndex indexAt(long first, int count) {
         Revision owner = at(first);
-        EventIndex index = owner.index;
+        WatchEventIndex index = owner.index;
         if (index == null) {
-            index = new EventIndex(this, first, count);
+            index = new WatchEventIndex(this, first, count);
             owner.index = index;
         }
         return index;

@@ -19,7 +19,7 @@ public final class StoreStateTransition {
     private List<Event> events = List.of();
     private List<Long> timedLeases = List.of();
     private StoreState state;
-    private Reply reply;
+    private StoreResponse reply;
 
     /** Applies a request to the latest state. Invalid input results in a refusal as the reply, not in an exception. */
     public StoreStateTransition(StoreState before, Request request, EntryInfo entry) {
@@ -29,7 +29,7 @@ public final class StoreStateTransition {
             StoreRequestValidator.check(request);
             reply = apply(request);
         } catch (StoreException refusal) {
-            reply = Reply.Refused.of(refusal);
+            reply = StoreResponse.Refused.of(refusal);
         }
     }
 
@@ -37,7 +37,7 @@ public final class StoreStateTransition {
         return state;
     }
 
-    public Reply reply() {
+    public StoreResponse reply() {
         return reply;
     }
 
@@ -51,12 +51,12 @@ public final class StoreStateTransition {
         return timedLeases;
     }
 
-    private Reply apply(Request request) {
+    private StoreResponse apply(Request request) {
         StoreStateBuilder draft = newDraft();
         if (request instanceof Request.Write write) {
             Result.Txn result = draft.run(write.txn());
             commit(draft);
-            return new Reply.Ran(state.clusterId(), result);
+            return new StoreResponse.Ran(state.clusterId(), result);
         } else if (request instanceof Request.Grant grant) {
             return commit(draft, draft.grant(grant.id(), grant.ttlMillis(), false));
         } else if (request instanceof Request.Renew renew) {
@@ -79,7 +79,7 @@ public final class StoreStateTransition {
         } else {
             throw new StoreException(StoreException.Kind.INVALID, "request: a question must not be proposed");
         }
-        return new Reply.Done(state.revision());
+        return new StoreResponse.Done(state.revision());
     }
 
     private StoreStateBuilder newDraft() {
@@ -104,10 +104,10 @@ public final class StoreStateTransition {
         return earlier;
     }
 
-    private Reply commit(StoreStateBuilder draft, LeaseState lease) {
+    private StoreResponse commit(StoreStateBuilder draft, LeaseState lease) {
         commit(draft);
         Duration ttl = Duration.ofMillis(lease.ttlMillis());
-        return new Reply.OfLease(state.clusterId(), state.revision(), new Lease(lease.id(), ttl, ttl, List.of()));
+        return new StoreResponse.OfLease(state.clusterId(), state.revision(), new Lease(lease.id(), ttl, ttl, List.of()));
     }
 
     private void age(Request.Aging aging) {

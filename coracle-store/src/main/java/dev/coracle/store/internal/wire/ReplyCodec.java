@@ -9,7 +9,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import java.time.Duration;
  * Encodes replies as {@link StoreMessageEnvelope}s. Client sessions store the encoded replies, so the number that
  * identifies a kind of reply must never change its meaning.
  */
-final class ReplyCodec implements Codec<Reply> {
+final class ReplyCodec implements Codec<StoreResponse> {
     private static final int REFUSED = 1;
     private static final int DONE = 2;
     private static final int RAN = 3;
@@ -28,8 +28,8 @@ final class ReplyCodec implements Codec<Reply> {
     private static final int CHANGES = 7;
 
     @Override
-    public byte[] encode(Reply reply) {
-        if (reply instanceof Reply.Ran ran
+    public byte[] encode(StoreResponse reply) {
+        if (reply instanceof StoreResponse.Ran ran
                 && ran.result().results().size() == 1
                 && ran.result().results().get(0) instanceof Result.Put put
                 && put.previous() == null
@@ -76,17 +76,17 @@ final class ReplyCodec implements Codec<Reply> {
         out.put((byte) rest);
     }
 
-    static StoreMessageEnvelope wrap(Reply reply) {
-        if (reply instanceof Reply.Ran ran) {
+    static StoreMessageEnvelope wrap(StoreResponse reply) {
+        if (reply instanceof StoreResponse.Ran ran) {
             StoreMessageEnvelope message = new StoreMessageEnvelope(RAN, ran.clusterId());
             message.result = ran.result();
             return message;
-        } else if (reply instanceof Reply.Refused refused) {
+        } else if (reply instanceof StoreResponse.Refused refused) {
             return new StoreMessageEnvelope(REFUSED, Wire.numberOf(refused.kind()))
                     .with(ByteString.copyFromUtf8(refused.text()));
-        } else if (reply instanceof Reply.Done done) {
+        } else if (reply instanceof StoreResponse.Done done) {
             return new StoreMessageEnvelope(DONE, done.revision());
-        } else if (reply instanceof Reply.OfLease of) {
+        } else if (reply instanceof StoreResponse.OfLease of) {
             Lease lease = of.lease();
             StoreMessageEnvelope message = new StoreMessageEnvelope(
                     LEASE,
@@ -97,7 +97,7 @@ final class ReplyCodec implements Codec<Reply> {
                     lease.remaining().toMillis());
             message.bytes.addAll(lease.keys());
             return message;
-        } else if (reply instanceof Reply.Status of) {
+        } else if (reply instanceof StoreResponse.Status of) {
             StoreStatus status = of.status();
             return new StoreMessageEnvelope(
                     STATUS,
@@ -109,26 +109,26 @@ final class ReplyCodec implements Codec<Reply> {
                     status.historyBytes(),
                     status.limits().liveBytes(),
                     status.limits().historyBytes());
-        } else if (reply instanceof Reply.Changes changes) {
+        } else if (reply instanceof StoreResponse.Changes changes) {
             Request.Cursor next = changes.next();
             StoreMessageEnvelope message =
                     new StoreMessageEnvelope(CHANGES, next.clusterId(), next.revision(), next.skip());
             message.events.addAll(changes.events());
             return message;
         }
-        return new StoreMessageEnvelope(TURN, Wire.numberOf((Reply.Turn) reply));
+        return new StoreMessageEnvelope(TURN, Wire.numberOf((StoreResponse.Turn) reply));
     }
 
     @Override
-    public Reply decode(byte[] bytes) {
+    public StoreResponse decode(byte[] bytes) {
         StoreMessageEnvelope in = StoreMessageEnvelope.decode(bytes);
         return switch (in.kind == (int) in.kind ? (int) in.kind : 0) {
             case REFUSED ->
-                new Reply.Refused(readKind(in.number(0)), in.bytes(0).toStringUtf8());
-            case DONE -> new Reply.Done(in.number(0));
-            case RAN -> new Reply.Ran(in.number(0), (Result.Txn) in.present(in.result, "result"));
+                new StoreResponse.Refused(readKind(in.number(0)), in.bytes(0).toStringUtf8());
+            case DONE -> new StoreResponse.Done(in.number(0));
+            case RAN -> new StoreResponse.Ran(in.number(0), (Result.Txn) in.present(in.result, "result"));
             case LEASE ->
-                new Reply.OfLease(
+                new StoreResponse.OfLease(
                         in.number(0),
                         in.number(1),
                         new Lease(
@@ -137,7 +137,7 @@ final class ReplyCodec implements Codec<Reply> {
                                 Duration.ofMillis(in.number(4)),
                                 in.bytes));
             case STATUS ->
-                new Reply.Status(new StoreStatus(
+                new StoreResponse.Status(new StoreStatus(
                         in.number(0),
                         in.number(1),
                         in.number(2),
@@ -145,8 +145,8 @@ final class ReplyCodec implements Codec<Reply> {
                         in.number(4),
                         in.number(5),
                         new StoreLimits(in.number(6), in.number(7))));
-            case TURN -> in.constant(0, Reply.Turn.values());
-            case CHANGES -> new Reply.Changes(in.events, new Request.Cursor(in.number(0), in.number(1), in.number(2)));
+            case TURN -> in.constant(0, StoreResponse.Turn.values());
+            case CHANGES -> new StoreResponse.Changes(in.events, new Request.Cursor(in.number(0), in.number(1), in.number(2)));
             default -> throw in.unknownKind();
         };
     }

@@ -102,13 +102,13 @@ final class StoreMessageEnvelope {
                 out.byteString(BYTES, value);
             }
             if (message.txn != null) {
-                out.message(TXN, OpFormat.TXN, message.txn);
+                out.message(TXN, EtcdOperationCodec.TXN, message.txn);
             }
             if (message.result != null) {
-                out.message(RESULT, ResultFormat.TXN, message.result);
+                out.message(RESULT, EtcdResultCodec.TXN, message.result);
             }
             for (Event event : message.events) {
-                out.message(6, ResultFormat.EVENT, event);
+                out.message(6, EtcdResultCodec.EVENT, event);
             }
         }
 
@@ -120,9 +120,9 @@ final class StoreMessageEnvelope {
                     case KIND -> message.kind = in.uint64("kind");
                     case NUMBERS -> in.uint64s(message.numbers, "numbers");
                     case BYTES -> message.bytes.add(in.byteString("bytes"));
-                    case TXN -> message.txn = in.message(OpFormat.TXN, "txn");
-                    case RESULT -> message.result = in.message(ResultFormat.TXN, "result");
-                    case 6 -> message.events.add(in.message(ResultFormat.EVENT, "events"));
+                    case TXN -> message.txn = in.message(EtcdOperationCodec.TXN, "txn");
+                    case RESULT -> message.result = in.message(EtcdResultCodec.TXN, "result");
+                    case 6 -> message.events.add(in.message(EtcdResultCodec.EVENT, "events"));
                     default -> in.skip();
                 }
             }

@@ -5,7 +5,7 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.ProtobufReader;
 import dev.coracle.store.Op;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Provides the codecs of the store's requests and replies, and enforces the size limit of requests. */
 public final class Wire {
     public static final Codec<Request> REQUESTS = new RequestCodec(RequestFormatLevels.schema());
-    public static final Codec<Reply> REPLIES = new ReplyCodec();
+    public static final Codec<StoreResponse> REPLIES = new ReplyCodec();
 
     /** The maximum encoded size of a transaction, which is the same as in etcd. */
     public static final int MAX_REQUEST_BYTES = 3 << 19;
@@ -48,7 +48,7 @@ public final class Wire {
     private static int checkSize(Op.Txn txn) {
         int size;
         try {
-            size = OpFormat.TXN.sizeOf(txn);
+            size = EtcdOperationCodec.TXN.sizeOf(txn);
         } catch (ArithmeticException e) {
             size = Integer.MAX_VALUE;
         }

@@ -12,7 +12,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,20 +27,20 @@ import org.junit.jupiter.api.Test;
 /** The polls, watches and repeated commands of a process, with a member whose answers the test gives. */
 class LongPollSenderTest implements StoreConnection {
     private static final Span KEY = Span.of("a");
-    private static final Reply FULL = new Reply.Refused(StoreException.Kind.OVERLOADED, "no place");
+    private static final StoreResponse FULL = new StoreResponse.Refused(StoreException.Kind.OVERLOADED, "no place");
 
     private long nanos;
     private final DrivenThreads threads = new DrivenThreads(() -> nanos);
-    private final StoreStepScheduler scheduler = new StoreStepScheduler(threads.world());
+    private final StoreCallbackScheduler scheduler = new StoreCallbackScheduler(threads.world());
     private final StoreRequestSender requests = new StoreRequestSender(this, scheduler, Duration.ofSeconds(10), null);
     private final WatchManager watches = new WatchManager(requests, threads.dependents());
     private final List<Request.Question> asked = new ArrayList<>();
-    private final List<CompletableFuture<Reply>> proposed = new ArrayList<>();
+    private final List<CompletableFuture<StoreResponse>> proposed = new ArrayList<>();
     private long term = 1;
     private Duration lastTimeout = Duration.ZERO;
-    private Function<Request.Question, CompletableFuture<Reply>> member = question -> new CompletableFuture<>();
+    private Function<Request.Question, CompletableFuture<StoreResponse>> member = question -> new CompletableFuture<>();
 
-    private CompletableFuture<Reply> changes(long revision) {
+    private CompletableFuture<StoreResponse> changes(long revision) {
         return requests.polls().poll(new Request.AwaitChanges(KEY, new Request.Cursor(0, revision, 0)));
     }
 
@@ -60,7 +60,7 @@ class LongPollSenderTest implements StoreConnection {
         int places = LongPollKind.WATCHES.places();
         member = question ->
                 revisionOf(question) < places ? new CompletableFuture<>() : CompletableFuture.completedFuture(FULL);
-        List<CompletableFuture<Reply>> polls = IntStream.range(0, places + 4 * LongPollSender.ROUND_PLACES + 1)
+        List<CompletableFuture<StoreResponse>> polls = IntStream.range(0, places + 4 * LongPollSender.ROUND_PLACES + 1)
                 .mapToObj(this::changes)
                 .toList();
         assertThat(asked).as("each is asked at once").hasSameSizeAs(polls);
@@ -77,7 +77,7 @@ class LongPollSenderTest implements StoreConnection {
     @Test
     void aSilentMemberGetsABoundedNumberOfQuestionsAndTheOthersEndWithTheStore() {
         int limit = LongPollKind.WATCHES.places() + LongPollSender.SPARE_PLACES + LongPollSender.ROUND_PLACES;
-        List<CompletableFuture<Reply>> polls =
+        List<CompletableFuture<StoreResponse>> polls =
                 IntStream.range(0, limit + 1000).mapToObj(this::changes).toList();
         passRounds(3);
         assertThat(asked).hasSize(limit);
@@ -99,7 +99,7 @@ class LongPollSenderTest implements StoreConnection {
                         ? CompletableFuture.failedFuture(
                                 StoreFailures.retryable(RaftException.Kind.TIMED_OUT, "too late"))
                         : CompletableFuture.completedFuture(
-                                new Reply.Changes(List.of(event), new Request.Cursor(0, 2, 0)));
+                                new StoreResponse.Changes(List.of(event), new Request.Cursor(0, 2, 0)));
         List<Event> heard = new ArrayList<>();
         var unused = watches.follow(KEY, 1, heard::addAll);
 
@@ -128,7 +128,7 @@ class LongPollSenderTest implements StoreConnection {
 
     @Test
     void aMemberRepeatsARenewalOnlyInANewTermOrAfterAnUnknownOutcome() {
-        CompletableFuture<Reply> renewed = requests.repeat(new Request.Renew(1), Duration.ofSeconds(10));
+        CompletableFuture<StoreResponse> renewed = requests.repeat(new Request.Renew(1), Duration.ofSeconds(10));
         passRounds(40);
         assertThat(proposed).hasSize(1);
 
@@ -140,7 +140,7 @@ class LongPollSenderTest implements StoreConnection {
         passRounds(40);
         assertThat(proposed).hasSize(3);
 
-        Reply reply = new Reply.Changes(List.of(), new Request.Cursor(0, 1, 0));
+        StoreResponse reply = new StoreResponse.Changes(List.of(), new Request.Cursor(0, 1, 0));
         proposed.get(2).complete(reply);
         assertThat(renewed).isCompletedWithValue(reply);
     }
@@ -158,7 +158,7 @@ class LongPollSenderTest implements StoreConnection {
                         : CompletableFuture.completedFuture(
                                 asked.size() % 2 == 1
                                         ? FULL
-                                        : new Reply.Changes(List.of(event), new Request.Cursor(0, revision + 1, 0)));
+                                        : new StoreResponse.Changes(List.of(event), new Request.Cursor(0, revision + 1, 0)));
             };
             List<Long> heard = new ArrayList<>();
 
@@ -183,7 +183,7 @@ class LongPollSenderTest implements StoreConnection {
     }
 
     @Override
-    public CompletableFuture<Reply> poll(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout) {
         threads.use();
         asked.add(question);
         lastTimeout = timeout;
@@ -191,8 +191,8 @@ class LongPollSenderTest implements StoreConnection {
     }
 
     @Override
-    public CompletableFuture<Reply> propose(Request.Command command, Duration timeout) {
-        CompletableFuture<Reply> reply = new CompletableFuture<>();
+    public CompletableFuture<StoreResponse> propose(Request.Command command, Duration timeout) {
+        CompletableFuture<StoreResponse> reply = new CompletableFuture<>();
         proposed.add(reply);
         return reply;
     }
@@ -203,12 +203,12 @@ class LongPollSenderTest implements StoreConnection {
     }
 
     @Override
-    public CompletableFuture<ClientSession<Request, Reply>> openSession() {
+    public CompletableFuture<ClientSession<Request, StoreResponse>> openSession() {
         throw new UnsupportedOperationException("this member has no sessions");
     }
 
     @Override
-    public CompletableFuture<Reply> ask(Request.Question question, Duration timeout) {
+    public CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
         throw new UnsupportedOperationException("this member serves no reads");
     }
 

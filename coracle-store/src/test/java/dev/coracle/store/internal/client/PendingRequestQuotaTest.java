@@ -3,17 +3,17 @@ package dev.coracle.store.internal.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class PendingRequestQuotaTest {
     private final PendingRequestQuota quota =
-            new PendingRequestQuota(100, new StoreStepScheduler(new DrivenThreads(() -> 0).world()));
+            new PendingRequestQuota(100, new StoreCallbackScheduler(new DrivenThreads(() -> 0).world()));
 
     @Test
     void aRequestBeyondTheCountOrTheBytesIsRefusedUnsent() {
-        CompletableFuture<Reply> pending = new CompletableFuture<>();
+        CompletableFuture<StoreResponse> pending = new CompletableFuture<>();
         quota.within(100, () -> pending);
         assertThatThrownBy(quota.within(1, () -> null)::join).hasMessageContaining("which is the limit");
 
@@ -35,12 +35,12 @@ class PendingRequestQuotaTest {
 
     @Test
     void aCallbackFindsTheRoomOfItsRequestFree() {
-        CompletableFuture<Reply> pending = new CompletableFuture<>();
-        CompletableFuture<Reply> next =
+        CompletableFuture<StoreResponse> pending = new CompletableFuture<>();
+        CompletableFuture<StoreResponse> next =
                 quota.within(100, () -> pending).thenCompose(reply -> quota.within(100, () -> pending));
 
-        pending.complete(new Reply.Done(1));
+        pending.complete(new StoreResponse.Done(1));
 
-        assertThat(next).isCompletedWithValue(new Reply.Done(1));
+        assertThat(next).isCompletedWithValue(new StoreResponse.Done(1));
     }
 }

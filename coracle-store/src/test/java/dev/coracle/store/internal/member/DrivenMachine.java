@@ -5,7 +5,7 @@ import dev.coracle.EntryInfo;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.DrivenThreads;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -41,17 +41,17 @@ abstract class DrivenMachine {
         apply(new Request.Write(Op.all(operation)));
     }
 
-    final CompletableFuture<Reply> ask(Request question) {
-        CompletableFuture<Reply> answer = machine.queryAsync(question, TIME_LEFT);
+    final CompletableFuture<StoreResponse> ask(Request question) {
+        CompletableFuture<StoreResponse> answer = machine.queryAsync(question, TIME_LEFT);
         work();
         return answer;
     }
 
-    final CompletableFuture<Reply> changes(Span span, long revision) {
+    final CompletableFuture<StoreResponse> changes(Span span, long revision) {
         return ask(new Request.AwaitChanges(span, new Request.Cursor(CLUSTER, revision, 0)));
     }
 
-    final CompletableFuture<Reply> turn(String key, long createRevision) {
+    final CompletableFuture<StoreResponse> turn(String key, long createRevision) {
         return ask(new Request.AwaitTurn(Span.prefix("l/"), ByteString.copyFromUtf8(key), createRevision));
     }
 

@@ -13,7 +13,7 @@ import dev.coracle.store.Shape;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
@@ -165,7 +165,7 @@ class HeapAdmissionGateTest {
         fill();
         leads = false;
         LocalWriteLimiter own = new LocalWriteLimiter(gate);
-        CompletableFuture<Reply> first = new CompletableFuture<>();
+        CompletableFuture<StoreResponse> first = new CompletableFuture<>();
         Predicate<Request> passes = request ->
                 !own.pace(request, machine.state(), CompletableFuture::new).isDone();
         assertThat(own.pace(write(put(0, 100_000)), machine.state(), () -> first))

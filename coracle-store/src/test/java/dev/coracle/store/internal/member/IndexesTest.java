@@ -31,7 +31,7 @@ class IndexesTest {
 
     @Test
     void theTreeFindsExactlyTheSpansThatContainAKey() {
-        SpanIntervalTree<Integer> tree = new SpanIntervalTree<>();
+        KeyRangeIntervalTree<Integer> tree = new KeyRangeIntervalTree<>();
         Map<Integer, Span> spans = new HashMap<>();
         for (int round = 0; round < 3000; round++) {
             int id = random.nextInt(300);
@@ -60,7 +60,7 @@ class IndexesTest {
 
     @Test
     void aKeyIsComparedWithFewOfTheRangesThatItDoesNotConcern() {
-        SpanIntervalTree<Integer> tree = new SpanIntervalTree<>();
+        KeyRangeIntervalTree<Integer> tree = new KeyRangeIntervalTree<>();
         ByteString key = Span.of("jobs/17").key();
         for (int i = 0; i < 10_000; i++) {
             tree = tree.plus(new Span(Span.of("log/" + i).key(), Span.all().end()), i, i)

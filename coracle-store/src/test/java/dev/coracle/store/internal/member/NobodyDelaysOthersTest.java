@@ -8,7 +8,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.DrivenThreads;
 import dev.coracle.store.internal.client.LongPollKind;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class NobodyDelaysOthersTest extends DrivenMachine {
     private static final long LONG_LED = Duration.ofMinutes(1).toNanos();
 
-    private record Waiter(String key, CompletableFuture<Reply> turn) {}
+    private record Waiter(String key, CompletableFuture<StoreResponse> turn) {}
 
     private Waiter enqueue() {
         String key = "l/" + Integer.toHexString((int) machine.state().revision() * 0x9e3779b1);
@@ -33,8 +33,8 @@ class NobodyDelaysOthersTest extends DrivenMachine {
         return new Waiter(key, turn(key, machine.state().revision()));
     }
 
-    private static void assertOverloaded(CompletableFuture<Reply> answer) {
-        assertThat(((Reply.Refused) answer.getNow(null)).kind()).isEqualTo(StoreException.Kind.OVERLOADED);
+    private static void assertOverloaded(CompletableFuture<StoreResponse> answer) {
+        assertThat(((StoreResponse.Refused) answer.getNow(null)).kind()).isEqualTo(StoreException.Kind.OVERLOADED);
     }
 
     @ParameterizedTest
@@ -47,7 +47,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
 
         for (int i = 0; i < 100; i++) {
             write(Op.delete(Span.of(queue.remove().key())));
-            assertThat(queue.element().turn()).isCompletedWithValue(Reply.Turn.FIRST);
+            assertThat(queue.element().turn()).isCompletedWithValue(StoreResponse.Turn.FIRST);
             queue.add(enqueue());
             pass(Duration.ofMillis(1));
         }
@@ -70,20 +70,20 @@ class NobodyDelaysOthersTest extends DrivenMachine {
         Waiter next = enqueue();
         write(Op.delete(Span.of(holder.key())));
 
-        assertThat(next.turn()).isCompletedWithValue(Reply.Turn.FIRST);
+        assertThat(next.turn()).isCompletedWithValue(StoreResponse.Turn.FIRST);
         assertThat(ask(new Request.Status())).isCompleted();
     }
 
     @Test
     void beyondItsPlacesAWatchIsAnsweredButDoesNotWait() {
         write(Op.put("old", ""));
-        List<CompletableFuture<Reply>> waiting = Stream.generate(() -> changes(Span.of("a"), 2))
+        List<CompletableFuture<StoreResponse>> waiting = Stream.generate(() -> changes(Span.of("a"), 2))
                 .limit(LongPollKind.WATCHES.places())
                 .toList();
         assertThat(waiting).noneMatch(CompletableFuture::isDone);
 
         assertOverloaded(changes(Span.of("a"), 2));
-        assertThat(changes(Span.of("old"), 2).getNow(null)).isInstanceOf(Reply.Changes.class);
+        assertThat(changes(Span.of("old"), 2).getNow(null)).isInstanceOf(StoreResponse.Changes.class);
         enqueue();
         assertThat(enqueue().turn()).as("waiters have places of their own").isNotDone();
 
@@ -102,19 +102,19 @@ class NobodyDelaysOthersTest extends DrivenMachine {
         }
 
         assertOverloaded(enqueue().turn());
-        assertThat(turn(holder.key(), 2)).isCompletedWithValue(Reply.Turn.FIRST);
+        assertThat(turn(holder.key(), 2)).isCompletedWithValue(StoreResponse.Turn.FIRST);
     }
 
     @Test
     void theLeasesOfHoldersEndBeforeMassesOfOthers() {
-        for (int i = 0; i < LeaseTimer.MAX_BATCH; i++) {
+        for (int i = 0; i < LeaseExpiryTracker.MAX_BATCH; i++) {
             write(Op.put("entry" + i, "").withTtl(Duration.ofSeconds(1)));
         }
         apply(new Request.Grant(1, 2000));
         pass(Duration.ofSeconds(2));
         assertThat(dueFirst(1)).containsExactly(1L);
 
-        for (int id = 100; id < 100 + LeaseTimer.MAX_BATCH; id++) {
+        for (int id = 100; id < 100 + LeaseExpiryTracker.MAX_BATCH; id++) {
             apply(new Request.Grant(id, 1000));
         }
         List.of(0xaL, -0xbL, 0xcL, 0xdL).forEach(id -> apply(new Request.Grant(id, 2000)));
@@ -134,7 +134,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
 
     private List<Long> dueFirst(int count) {
         List<Request.Aging> due = machine.leases().due(LONG_LED);
-        assertThat(due).hasSize(LeaseTimer.MAX_BATCH);
+        assertThat(due).hasSize(LeaseExpiryTracker.MAX_BATCH);
         return due.stream().limit(count).map(Request.Aging::id).toList();
     }
 
@@ -147,7 +147,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
             long revision = machine.state().revision();
 
             threads.failAfter(step);
-            List<CompletableFuture<Reply>> answers =
+            List<CompletableFuture<StoreResponse>> answers =
                     List.of(turn(key, revision), changes(Span.of(holder), revision + 1), changes(Span.of("idle"), 2));
             write(Op.delete(Span.of(holder)));
             for (int i = 0; i < 3; i++) {
@@ -156,7 +156,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
             boolean failed = threads.hasFailed();
 
             assertThat(answers).as("step %d", step).allMatch(CompletableFuture::isDone);
-            assertRightOrPassing(answers.get(0), Reply.Turn.FIRST);
+            assertRightOrPassing(answers.get(0), StoreResponse.Turn.FIRST);
             assertRightOrPassing(
                     answers.get(1), changes(Span.of(holder), revision + 1).join());
             write(Op.delete(Span.prefix(ByteString.copyFromUtf8("l/"))));
@@ -167,7 +167,7 @@ class NobodyDelaysOthersTest extends DrivenMachine {
         }
     }
 
-    private static void assertRightOrPassing(CompletableFuture<Reply> answer, Reply right) {
+    private static void assertRightOrPassing(CompletableFuture<StoreResponse> answer, StoreResponse right) {
         if (answer.isCompletedExceptionally()) {
             assertThat(answer.handle((reply, failure) -> failure).join()).hasMessageContaining("in time");
         } else if (!answer.join().equals(right)) {

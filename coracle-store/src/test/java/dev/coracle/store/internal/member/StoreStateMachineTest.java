@@ -8,10 +8,10 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
 import dev.coracle.store.internal.model.Applying;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
-import dev.coracle.store.internal.wire.SnapshotFormat;
+import dev.coracle.store.internal.wire.StoreSnapshotFormat;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 
 /** A member's waiting questions and its lease timer, on a clock and a worker that the test drives. */
 class StoreStateMachineTest extends DrivenMachine {
-    private static Reply nothingBefore(long revision) {
-        return new Reply.Changes(List.of(), new Request.Cursor(CLUSTER, revision, 0));
+    private static StoreResponse nothingBefore(long revision) {
+        return new StoreResponse.Changes(List.of(), new Request.Cursor(CLUSTER, revision, 0));
     }
 
     @Test
@@ -42,7 +42,7 @@ class StoreStateMachineTest extends DrivenMachine {
             Span span = List.of(Span.of(keys.get()), Span.prefix(keys.get()), new Span(keys.get(), keys.get()))
                     .get(round % 3);
             ByteString key = keys.get();
-            CompletableFuture<Reply> answer = changes(span, machine.state().revision() + 1);
+            CompletableFuture<StoreResponse> answer = changes(span, machine.state().revision() + 1);
 
             write(Op.put(key, ByteString.EMPTY));
 
@@ -53,8 +53,8 @@ class StoreStateMachineTest extends DrivenMachine {
 
     @Test
     void anIdleCursorAdvancesPastACompactionAndNoCursorMovesBack() {
-        CompletableFuture<Reply> idle = changes(Span.of("idle"), 2);
-        CompletableFuture<Reply> ahead = changes(Span.all(), 50);
+        CompletableFuture<StoreResponse> idle = changes(Span.of("idle"), 2);
+        CompletableFuture<StoreResponse> ahead = changes(Span.all(), 50);
         write(Op.put("other", "1"));
         write(Op.put("other", "2"));
         apply(new Request.Compact(3));
@@ -86,7 +86,7 @@ class StoreStateMachineTest extends DrivenMachine {
 
     @Test
     void aReadThatTheWorkerDoesNotReachEndsInTime() {
-        CompletableFuture<Reply> answer = machine.queryAsync(LONG_READ, TIME_LEFT);
+        CompletableFuture<StoreResponse> answer = machine.queryAsync(LONG_READ, TIME_LEFT);
 
         nanos += TIME_LEFT.toNanos();
         questions.expire();
@@ -96,33 +96,33 @@ class StoreStateMachineTest extends DrivenMachine {
 
     @Test
     void aSnapshotWakesTheCursorsWithWhatTheyMissed() throws IOException {
-        CompletableFuture<Reply> answer = changes(Span.of("a"), 2);
+        CompletableFuture<StoreResponse> answer = changes(Span.of("a"), 2);
         Applying leader = new Applying();
         leader.write(Op.put("a", "1"));
         ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
-        SnapshotFormat.write(leader.state, snapshot);
+        StoreSnapshotFormat.write(leader.state, snapshot);
 
         machine.restore(new ByteArrayInputStream(snapshot.toByteArray()));
         work();
 
-        assertThat(((Reply.Changes) answer.getNow(null)).events()).isEqualTo(leader.last.events());
+        assertThat(((StoreResponse.Changes) answer.getNow(null)).events()).isEqualTo(leader.last.events());
     }
 
     @Test
     void aWaiterIsFirstOnlyWhenAllBeforeItAreGone() {
-        CompletableFuture<Reply> second = turn("l/b", 3);
-        CompletableFuture<Reply> third = turn("l/a", 4);
+        CompletableFuture<StoreResponse> second = turn("l/b", 3);
+        CompletableFuture<StoreResponse> third = turn("l/a", 4);
         for (String key : List.of("l/c", "l/b", "l/a")) {
             assertThat(third).as("before its key is applied here").isNotDone();
             write(Op.put(key, ""));
         }
 
         write(Op.delete(Span.of("l/b")));
-        assertThat(second).isCompletedWithValue(Reply.Turn.GONE);
+        assertThat(second).isCompletedWithValue(StoreResponse.Turn.GONE);
         assertThat(third).isNotDone();
 
         write(Op.delete(Span.of("l/c")));
-        assertThat(third).isCompletedWithValue(Reply.Turn.FIRST);
+        assertThat(third).isCompletedWithValue(StoreResponse.Turn.FIRST);
     }
 
     @Test

@@ -32,14 +32,14 @@ public final class Applying {
         return ByteString.copyFrom(text, StandardCharsets.ISO_8859_1);
     }
 
-    public Reply apply(Request request) {
+    public StoreResponse apply(Request request) {
         last = new StoreStateTransition(state, request, EntryInfo.of(++index, time));
         state = last.state();
         return last.reply();
     }
 
     public Result.Txn run(Op.Txn txn) {
-        return ((Reply.Ran) apply(new Request.Write(txn))).result();
+        return ((StoreResponse.Ran) apply(new Request.Write(txn))).result();
     }
 
     public Result.Txn write(Op... operations) {
@@ -58,16 +58,16 @@ public final class Applying {
     }
 
     public long grant(long ttlMillis) {
-        return ((Reply.OfLease) apply(new Request.Grant(0, ttlMillis))).lease().id();
+        return ((StoreResponse.OfLease) apply(new Request.Grant(0, ttlMillis))).lease().id();
     }
 
     /** The kind of a refusal, which must have changed nothing. */
     public StoreException.Kind refusal(Request request) {
         StoreState before = state;
-        Reply reply = apply(request);
-        assertThat(reply).isInstanceOf(Reply.Refused.class);
+        StoreResponse reply = apply(request);
+        assertThat(reply).isInstanceOf(StoreResponse.Refused.class);
         assertThat(state).isSameAs(before);
-        return ((Reply.Refused) reply).kind();
+        return ((StoreResponse.Refused) reply).kind();
     }
 
     public StoreException.Kind refusal(Op... operations) {

@@ -157,7 +157,7 @@ class KeysModelTest {
         store.apply(new Request.Compact(3));
 
         assertThat(store.keys(Op.get(Span.all()).atRevision(3))).containsExactly("b");
-        assertThat(EventPageReader.read(store.state, Span.all(), new Request.Cursor(0, 3, 0), true)
+        assertThat(WatchEventPageReader.read(store.state, Span.all(), new Request.Cursor(0, 3, 0), true)
                         .events())
                 .map(event -> event.isDeletion() + " " + (event.previous() != null))
                 .containsExactly("true false", "false true");
@@ -188,7 +188,7 @@ class KeysModelTest {
         }
 
         assertThat(old.keys().get(bytes("k")).value()).isEqualTo(bytes("first"));
-        assertThat(EventPageReader.read(old, Span.all(), new Request.Cursor(0, 1, 0), false)
+        assertThat(WatchEventPageReader.read(old, Span.all(), new Request.Cursor(0, 1, 0), false)
                         .events())
                 .hasSize(1);
     }
@@ -201,7 +201,7 @@ class KeysModelTest {
 
         assertThat(store.refusal(Op.put("c", ""))).isEqualTo(Kind.FULL);
         assertThat(store.refusal(new Request.Grant(0, 1000))).isEqualTo(Kind.FULL);
-        assertThat(store.apply(new Request.Renew(lease))).isInstanceOf(Reply.OfLease.class);
+        assertThat(store.apply(new Request.Renew(lease))).isInstanceOf(StoreResponse.OfLease.class);
         store.write(Op.put("a", "short"));
         store.write(Op.delete(Span.all()));
         store.apply(new Request.Revoke(lease));
@@ -260,7 +260,7 @@ class KeysModelTest {
         store.time = Instant.EPOCH;
         store.apply(new Request.Begin(9));
         assertThat(store.state.revision()).isEqualTo(5001);
-        assertThatThrownBy(() -> EventPageReader.read(store.state, Span.all(), new Request.Cursor(8, 6000, 0), false))
+        assertThatThrownBy(() -> WatchEventPageReader.read(store.state, Span.all(), new Request.Cursor(8, 6000, 0), false))
                 .hasMessageContaining("compacted");
     }
 }

@@ -7,7 +7,7 @@ import dev.coracle.store.Compare;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
-import dev.coracle.store.internal.wire.SnapshotFormat;
+import dev.coracle.store.internal.wire.StoreSnapshotFormat;
 import dev.coracle.store.internal.wire.Wire;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;
@@ -36,7 +36,7 @@ class RulesTest {
         for (int step = 1; step <= 20_000; step++) {
             digest.update(Wire.REPLIES.encode(store.apply(command())));
             if (step % 100 == 0) {
-                SnapshotFormat.write(store.state, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
+                StoreSnapshotFormat.write(store.state, new DigestOutputStream(OutputStream.nullOutputStream(), digest));
             }
         }
         assertThat(HexFormat.of().formatHex(digest.digest()))

@@ -14,8 +14,8 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.internal.model.Applying;
-import dev.coracle.store.internal.model.EventPageReader;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.WatchEventPageReader;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import java.io.ByteArrayInputStream;
@@ -78,19 +78,19 @@ class WireTest {
     private final Applying store = new Applying(StoreState.empty(), 0);
     private final List<Request> requests =
             Stream.concat(COMMANDS.stream(), QUESTIONS.stream()).toList();
-    private final List<Reply> replies = new ArrayList<>();
+    private final List<StoreResponse> replies = new ArrayList<>();
 
     WireTest() {
         COMMANDS.forEach(command -> replies.add(store.apply(command)));
-        replies.add(new Reply.Status(store.state.status()));
-        replies.addAll(List.of(Reply.Turn.values()));
-        replies.add(EventPageReader.read(store.state, Span.all(), new Request.Cursor(0, 3, 1), true));
-        replies.add(new Reply.OfLease(7, 4, new Lease(5, Duration.ofSeconds(2), Duration.ZERO, List.of(bytes("a")))));
+        replies.add(new StoreResponse.Status(store.state.status()));
+        replies.addAll(List.of(StoreResponse.Turn.values()));
+        replies.add(WatchEventPageReader.read(store.state, Span.all(), new Request.Cursor(0, 3, 1), true));
+        replies.add(new StoreResponse.OfLease(7, 4, new Lease(5, Duration.ofSeconds(2), Duration.ZERO, List.of(bytes("a")))));
     }
 
     private static byte[] snapshot(StoreState state) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        SnapshotFormat.write(state, out);
+        StoreSnapshotFormat.write(state, out);
         return out.toByteArray();
     }
 
@@ -100,7 +100,7 @@ class WireTest {
     }
 
     private static StoreState restore(byte[] snapshot) throws IOException {
-        return SnapshotFormat.read(new ByteArrayInputStream(snapshot));
+        return StoreSnapshotFormat.read(new ByteArrayInputStream(snapshot));
     }
 
     @Test
@@ -152,7 +152,7 @@ class WireTest {
                     continue;
                 }
                 restored.state = restore(snapshot(restored.state));
-                Reply reply = original.apply(request);
+                StoreResponse reply = original.apply(request);
                 assertThat(Wire.REPLIES.decode(Wire.REPLIES.encode(restored.apply(request))))
                         .isEqualTo(reply);
                 assertThat(restored.state.status()).isEqualTo(original.state.status());
@@ -166,7 +166,7 @@ class WireTest {
     @Test
     void damagedRepliesAndSnapshotsAreRefused() throws IOException {
         Mutations mutations = new Mutations("replies and snapshots of the store", SEED);
-        for (Reply reply : replies) {
+        for (StoreResponse reply : replies) {
             mutations.read(Wire.REPLIES.encode(reply), 300, 1 << 20, bytes -> {
                 try {
                     return Wire.REPLIES.decode(bytes) != null;
@@ -189,9 +189,9 @@ class WireTest {
         Op.Txn txn = Op.all(Op.put("deep", ""));
         for (int depth = 2; depth <= 300; depth++) {
             txn = Op.all(txn);
-            Reply reply = store.apply(known(Wire.REQUESTS.encode(new Request.Write(txn))));
+            StoreResponse reply = store.apply(known(Wire.REQUESTS.encode(new Request.Write(txn))));
             assertThat(Wire.REPLIES.decode(Wire.REPLIES.encode(reply)))
-                    .isInstanceOf(depth <= 128 ? Reply.Ran.class : Reply.Refused.class);
+                    .isInstanceOf(depth <= 128 ? StoreResponse.Ran.class : StoreResponse.Refused.class);
         }
     }
 
@@ -208,7 +208,7 @@ class WireTest {
     void theShortCutForTheReplyToAPutGivesTheBytesOfItsEnvelope() {
         for (int bits = 0; bits < Long.SIZE; bits++) {
             for (long revision : new long[] {1L << bits, (1L << bits) - 1}) {
-                Reply reply = new Reply.Ran(
+                StoreResponse reply = new StoreResponse.Ran(
                         Long.reverse(revision),
                         new Result.Txn(revision, true, List.of(new Result.Put(revision, null))));
                 assertThat(Wire.REPLIES.encode(reply))

@@ -7,9 +7,9 @@ import dev.coracle.StateMachine;
 import dev.coracle.World;
 import dev.coracle.store.Store;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.member.StoreMember;
+import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.StoreStateMachine;
-import dev.coracle.store.internal.model.Reply;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.wire.Wire;
 import dev.coracle.testkit.internal.base.Timing;
@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 
 /** A {@link Cluster} whose members run a {@link Store}. */
 public final class StoreCluster {
-    private final Cluster<Request, Reply> cluster;
+    private final Cluster<Request, StoreResponse> cluster;
     private final Processes processes;
     private final Store.Builder stores;
     private final Duration leaseTtl;
@@ -41,7 +41,7 @@ public final class StoreCluster {
     public StoreCluster(
             Processes processes,
             Duration leaseTtl,
-            UnaryOperator<RaftBuilder<Request, Reply, ? extends StateMachine<Request, Reply>>> settings) {
+            UnaryOperator<RaftBuilder<Request, StoreResponse, ? extends StateMachine<Request, StoreResponse>>> settings) {
         this.processes = processes;
         this.leaseTtl = leaseTtl;
         stores = Store.builder().leaseTtl(leaseTtl).requestTimeout(Timing.REQUEST_TIMEOUT);
@@ -59,7 +59,7 @@ public final class StoreCluster {
     private void open(int host) {
         SimProcess process = processes.process(host);
         World world = process.world();
-        StoreMember member = new StoreMember(Objects.requireNonNull(cluster.member(host)), machine(host), world);
+        RunningStoreMember member = new RunningStoreMember(Objects.requireNonNull(cluster.member(host)), machine(host), world);
         Store store = new DefaultStore(member, world, leaseTtl, Timing.REQUEST_TIMEOUT);
         members.put(host, store);
         afterStart.accept(process, store);

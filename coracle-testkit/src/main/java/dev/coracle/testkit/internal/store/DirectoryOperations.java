@@ -8,7 +8,7 @@ import dev.coracle.store.LockDirectory;
 import dev.coracle.store.LockState;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.KeyNames;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.store.internal.model.Keyspace;
 import dev.coracle.testkit.Invariant;
 import java.time.Duration;
@@ -72,7 +72,7 @@ final class DirectoryOperations {
     }
 
     private static List<Long> queueOf(Keyspace keys, String lock) {
-        return keys.ascending(Span.prefix(KeyNames.escape(lock) + "/")).stream()
+        return keys.ascending(Span.prefix(StructureKeyNaming.escape(lock) + "/")).stream()
                 .map(KeyValue::createRevision)
                 .sorted()
                 .toList();

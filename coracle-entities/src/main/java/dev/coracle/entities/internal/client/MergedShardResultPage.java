@@ -1,0 +1,67 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.Page;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One page of rows, merged from several shards in key order. The page has no holes: it includes every requested row of
+ * those shards up to its last row.
+ */
+record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
+    /** Requests a {@link Listing} from every shard, and merges them into one page. */
+    static <V> CompletableFuture<MergedShardResultPage<V>> of(
+            EntityShardRouter router,
+            Input request,
+            DecidingStateMachine.Mode mode,
+            @Nullable Duration timeout,
+            EntityValueCodec<V> values,
+            int limit) {
+        return IntStream.range(0, router.shards())
+                .mapToObj(shard ->
+                        router.<MergedShardResultPage<V>>request(shard, request, mode, timeout, answer -> read(answer, values)))
+                .reduce((some, others) -> some.thenCombine(others, (one, other) -> one.merge(other, limit)))
+                .orElseThrow();
+    }
+
+    private static <V> MergedShardResultPage<V> read(Answer answer, EntityValueCodec<V> values) {
+        Listing listing = Listing.CODEC.decode(answer.orThrow());
+        return new MergedShardResultPage<>(
+                listing.items().stream()
+                        .map(item -> new Page.Entry<>(item.row(), values.read(item.value(), answer)))
+                        .toList(),
+                listing.hasMore());
+    }
+
+    private MergedShardResultPage<V> merge(MergedShardResultPage<V> other, int limit) {
+        List<Page.Entry<byte[], V>> first = Stream.concat(rows.stream(), other.rows.stream())
+                .filter(row -> covers(row.key()) && other.covers(row.key()))
+                .sorted((one, two) -> Arrays.compareUnsigned(one.key(), two.key()))
+                .limit(limit)
+                .toList();
+        return new MergedShardResultPage<>(first, hasMore || other.hasMore || first.size() < rows.size() + other.rows.size());
+    }
+
+    private boolean covers(byte[] row) {
+        return !hasMore || Arrays.compareUnsigned(row, rows.get(rows.size() - 1).key()) <= 0;
+    }
+
+    Page<String, V> toPage(Function<byte[], String> keys) {
+        return new Page<>(
+                rows.stream()
+                        .map(row -> new Page.Entry<>(keys.apply(row.key()), row.value()))
+                        .toList(),
+                hasMore);
+    }
+}

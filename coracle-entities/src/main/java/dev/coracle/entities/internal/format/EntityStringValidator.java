@@ -1,0 +1,109 @@
+package dev.coracle.entities.internal.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Page;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/** Validates names, keys and page limits, and makes the application's strings safe for messages and logs. */
+public final class EntityStringValidator {
+    public static final int MAX_KEY_BYTES = 256;
+    public static final int MAX_REASON_CHARS = 500;
+
+    /** The pattern of valid names, which is the same as the framework's for groups and topics. */
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
+
+    private EntityStringValidator() {}
+
+    public static String name(String field, String name) {
+        if (!NAME.matcher(name).matches()) {
+            throw new IllegalArgumentException(
+                    field + ": " + quoted(name)
+                            + " must have 1 to 100 ASCII letters, digits, dots, hyphens and underscores, and begin with a letter or digit");
+        }
+        return name;
+    }
+
+    public static String entityKey(String key) {
+        checkKey("key", key, 1);
+        return key;
+    }
+
+    public static void checkKey(String field, String key, int minBytes) {
+        if (Objects.requireNonNull(key, field).length() >= minBytes && key.length() <= MAX_KEY_BYTES && isAscii(key)) {
+            return;
+        }
+        byte[] bytes = key.getBytes(UTF_8);
+        if (bytes.length < minBytes || bytes.length > MAX_KEY_BYTES) {
+            throw new Entities.InvalidKeyException(
+                    field + ": " + quoted(key) + " has " + bytes.length + " bytes, must have " + minBytes + " to "
+                            + MAX_KEY_BYTES + "; use an id, or a hash of a longer text");
+        }
+        if (!new String(bytes, UTF_8).equals(key)) {
+            throw new Entities.InvalidKeyException(
+                    field + ": " + quoted(key) + " has half of a surrogate pair, and must be valid Unicode");
+        }
+    }
+
+    private static boolean isAscii(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) >= 0x80) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    public static void checkLimit(int limit) {
+        if (limit < 1 || limit > Page.MAX_LIMIT) {
+            throw new IllegalArgumentException(
+                    "limit: " + limit + " must be from 1 to " + Page.MAX_LIMIT + "; read more in several pages");
+        }
+    }
+
+    /** Returns the beginning of a string in quotes, without control characters. */
+    public static String quoted(String text) {
+        return '"' + oneLine(shortened(text, 64)) + '"';
+    }
+
+    public static String oneLine(String text) {
+        return text.replaceAll("\\p{Cc}", " ");
+    }
+
+    /**
+     * Returns a form of the throwable that is safe to log. Its messages may contain a caller's input, so if necessary
+     * this is a copy without control characters and without suppressed exceptions.
+     */
+    public static Throwable loggable(Throwable thrown, int maxCauses) {
+        Throwable cause = thrown.getCause();
+        Throwable safeCause = cause == null || maxCauses == 0 ? null : loggable(cause, maxCauses - 1);
+        String text = thrown + " " + thrown.getMessage();
+        if (oneLine(text).equals(text) && Objects.equals(cause, safeCause) && thrown.getSuppressed().length == 0) {
+            return thrown;
+        }
+        Throwable copy = new Throwable(oneLine(thrown.toString()), safeCause);
+        copy.setStackTrace(thrown.getStackTrace());
+        return copy;
+    }
+
+    /** Truncates a string. The result is valid Unicode, so it can always be encoded. */
+    public static String shortened(String text, int maxChars) {
+        return new String(
+                (text.length() <= maxChars ? text : text.substring(0, maxChars - 3) + "...").getBytes(UTF_8), UTF_8);
+    }
+
+    /**
+     * Describes a throwable by its class, message and top stack frame. Never throws, although the throwable's methods
+     * may be application code.
+     */
+    public static String describe(Throwable thrown) {
+        try {
+            StackTraceElement[] trace = thrown.getStackTrace();
+            return shortened(thrown + (trace.length == 0 ? "" : ", at " + trace[0]), MAX_REASON_CHARS);
+        } catch (Throwable unprintable) {
+            return thrown.getClass().getName();
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.work.DueTimeIndex;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds a shard's pending timers and messages, removes them, and sets them aside for a later retry. Reads include the
+ * current batch's changes, so a timer that was just canceled is not found.
+ */
+final class TimerAndMessageQueue {
+    /**
+     * The retry time of a timer or message that is suspected of crashing a leader. This time puts it before all other
+     * retries.
+     */
+    static final long SUSPECT_MILLIS = 0;
+
+    private static final long MAX_BACKOFF_MILLIS = 300_000;
+
+    /**
+     * The interval at which a paused timer or message is checked again while the cluster is below format level 9.
+     * Polling is needed there, because the next leader may run a release that cannot resume paused work.
+     */
+    private static final long RECHECK_MILLIS = 60_000;
+
+    private final UncommittedBatchState batch;
+    boolean hasSkipped;
+
+    TimerAndMessageQueue(UncommittedBatchState batch) {
+        this.batch = batch;
+    }
+
+    DueTimeIndex indexOf(TimerOrMessageJob.Lane lane) {
+        return switch (lane) {
+            case LINES -> batch.lineIndex;
+            case TIMERS -> batch.timerIndex;
+            case RETRIES -> batch.retryIndex;
+            case PAUSED -> batch.pausedIndex;
+            case INBOX -> throw new IllegalArgumentException("the inbox has no index");
+        };
+    }
+
+    @Nullable
+    TimerOrMessageJob first(TimerOrMessageJob.Lane lane) {
+        if (lane == TimerOrMessageJob.Lane.INBOX) {
+            return firstReceived();
+        }
+        byte[] row = lane == TimerOrMessageJob.Lane.LINES
+                ? batch.lines.firstReady()
+                : indexOf(lane).firstDueRow();
+        return row == null ? null : Objects.requireNonNull(at(row), "an index names a row that does not exist");
+    }
+
+    void skipFirst(TimerOrMessageJob.Lane lane) {
+        indexOf(lane).skipFirst();
+        hasSkipped = true;
+    }
+
+    private @Nullable TimerOrMessageJob firstReceived() {
+        Listing.Item first = batch.inbox.first();
+        return first == null
+                ? null
+                : TimerOrMessageJob.of(
+                        first.row(), RowKeys.numberAt(first.row(), 1), RowValueFormats.LETTER.decode(first.value()));
+    }
+
+    @Nullable
+    TimerOrMessageJob at(byte[] row) {
+        byte[] value = batch.rows.get(row);
+        if (value == null) {
+            return null;
+        }
+        return switch (row[0]) {
+            case RowKeys.INBOX -> firstReceived();
+            case RowKeys.WAITING -> TimerOrMessageJob.of(row, RowKeys.numberOf(row), RowValueFormats.LETTER.decode(value));
+            case RowKeys.PARKED -> parked(row, value);
+            default -> {
+                RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(value);
+                yield new TimerOrMessageJob(
+                        row, timer.id(), timer.timeMillis(), RowKeys.entityOf(row), timer.command(), null, row, null);
+            }
+        };
+    }
+
+    TimerOrMessageJob parked(byte[] row, byte[] value) {
+        RowValueFormats.Parked work = RowValueFormats.PARKED.decode(value);
+        Letter letter = work.letter();
+        byte[] command = letter != null
+                ? letter.command()
+                : Objects.requireNonNull(at(Objects.requireNonNull(work.timerRow())))
+                        .command();
+        return new TimerOrMessageJob(
+                row,
+                RowKeys.numberOf(row),
+                work.retryMillis() % RowValueFormats.Parked.PAUSED_MILLIS,
+                RowKeys.entityOf(row),
+                command,
+                letter,
+                work.timerRow(),
+                work);
+    }
+
+    void remove(TimerOrMessageJob job) {
+        byte[] timerRow = job.timerRow();
+        if (timerRow != null) {
+            batch.timers.remove(timerRow);
+        } else if (job.parked() != null) {
+            batch.parking.remove(job.workId());
+        } else if (job.row()[0] == RowKeys.WAITING) {
+            batch.lines.removeFirst(job.key());
+        } else {
+            batch.inbox.remove(job.row());
+        }
+    }
+
+    /**
+     * Sets a failed timer or message aside for a retry with exponential backoff. It failed without crashing the leader,
+     * so it is no longer suspected of causing crashes.
+     */
+    void park(TimerOrMessageJob job, String reason) {
+        RowValueFormats.Failures before = failuresOf(job);
+        put(
+                job,
+                batch.nowMillis + Math.min(1000L << Math.min(before.attempts(), 20), MAX_BACKOFF_MILLIS),
+                new RowValueFormats.Failures(before.sinceMillis(), before.attempts() + 1, 0, reason));
+    }
+
+    /**
+     * Sets a timer or message aside as suspected of causing a crash, because the previous leader started it and did not
+     * finish.
+     */
+    void parkAsSuspect(TimerOrMessageJob job) {
+        RowValueFormats.Failures before = failuresOf(job);
+        put(
+                job,
+                SUSPECT_MILLIS,
+                new RowValueFormats.Failures(
+                        before.sinceMillis(),
+                        before.attempts() + 1,
+                        before.endedLeaders() + 1,
+                        "its leader crashed, hung or was replaced while it ran"));
+    }
+
+    /**
+     * Sets a timer or message aside until its command class is resumed. Paused items stay ordered by due time, except
+     * that those suspected of causing a crash come first.
+     */
+    void parkAsPaused(TimerOrMessageJob job, int level) {
+        if (job.lane() == TimerOrMessageJob.Lane.PAUSED) {
+            skipFirst(TimerOrMessageJob.Lane.PAUSED);
+        } else if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
+            put(job, batch.nowMillis + RECHECK_MILLIS, failuresOf(job));
+        } else {
+            long dueMillis = job.letter() == null || job.parked() != null ? job.dueMillis() : batch.nowMillis;
+            put(job, RowValueFormats.Parked.PAUSED_MILLIS + Math.max(0, dueMillis), failuresOf(job));
+        }
+    }
+
+    private RowValueFormats.Failures failuresOf(TimerOrMessageJob job) {
+        RowValueFormats.Parked parked = job.parked();
+        return parked != null
+                ? parked.failures()
+                : new RowValueFormats.Failures(batch.nowMillis, 0, 0, "its command class was paused when it became due");
+    }
+
+    private void put(TimerOrMessageJob job, long retryMillis, RowValueFormats.Failures failures) {
+        WorkId id = job.workId();
+        if (job.lane() == TimerOrMessageJob.Lane.TIMERS) {
+            batch.timerIndex.remove(job.dueMillis(), job.id());
+        } else if (job.parked() == null) {
+            remove(job);
+            id = new WorkId(job.key(), batch.nextId());
+        }
+        batch.parking.put(id, new RowValueFormats.Parked(retryMillis, false, failures, job.letter(), job.timerRow()));
+    }
+}

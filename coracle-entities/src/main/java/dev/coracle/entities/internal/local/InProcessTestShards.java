@@ -1,0 +1,174 @@
+package dev.coracle.entities.internal.local;
+
+import dev.coracle.RaftException;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.RecordingEffects;
+import dev.coracle.effects.Returned;
+import dev.coracle.effects.Topic;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.shard.InMemoryShard;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one shard per entity type on the calling thread, for unit tests. It stands in for the framework: it drives the
+ * batches, assigns log indexes, collects events and delivers messages.
+ */
+public final class InProcessTestShards {
+    private static final int MAX_ROUNDS = 100_000;
+
+    private final Map<String, LocalShard> shards = new LinkedHashMap<>();
+    private final Queue<Runnable> deliveries = new ArrayDeque<>();
+    private final List<Batch.Emit> events = new ArrayList<>();
+    private Instant now;
+    private int version;
+    private boolean holding;
+
+    public InProcessTestShards(Instant now, List<EntityType<?>> types) {
+        this.now = now;
+        for (EntityType<?> type : types) {
+            if (shards.put(type.name(), new LocalShard(type)) != null) {
+                throw new IllegalArgumentException(
+                        "types: \"" + type.name() + "\" is given twice; give each type a name of its own");
+            }
+        }
+    }
+
+    public EntityShardRouter router(String type) {
+        LocalShard shard = shards.get(type);
+        if (shard == null) {
+            throw new IllegalArgumentException(
+                    "type: \"" + type + "\" is none of " + shards.keySet() + "; pass it to TestEntities.of");
+        }
+        return EntityShardRouter.toOne(shard);
+    }
+
+    public <T> List<T> events(Topic<T> topic) {
+        return events.stream()
+                .filter(emit -> emit.topic().equals(topic.name()))
+                .map(emit -> topic.codec().decode(emit.event()))
+                .toList();
+    }
+
+    public Instant now() {
+        return now;
+    }
+
+    public void require(int value) {
+        version = value;
+    }
+
+    public void setHolding(boolean value) {
+        holding = value;
+        settle();
+    }
+
+    public void advance(Duration time) {
+        if (time.isNegative()) {
+            throw new IllegalArgumentException("time: " + time + " must not be negative");
+        }
+        Instant end = now.plus(time);
+        while (now.isBefore(end)) {
+            now = shards.values().stream()
+                    .map(shard -> shard.wakeAt)
+                    .filter(end::isAfter)
+                    .min(Comparator.naturalOrder())
+                    .orElse(end);
+            settle();
+        }
+    }
+
+    private void settle() {
+        for (int round = 0; round < MAX_ROUNDS; round++) {
+            while (!holding && !deliveries.isEmpty()) {
+                deliveries.remove().run();
+            }
+            boolean changed = false;
+            for (LocalShard shard : shards.values()) {
+                changed |= shard.maybeApplyBatch();
+            }
+            if (!changed) {
+                return;
+            }
+        }
+        throw new IllegalStateException("messages or timers still cause each other after " + MAX_ROUNDS
+                + " rounds in which no time has passed");
+    }
+
+    private final class LocalShard implements EntityShardRouter.Shard {
+        private final InMemoryShard machine;
+        private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
+        private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+        private Instant wakeAt = Instant.MAX;
+
+        LocalShard(EntityType<?> type) {
+            machine = new InMemoryShard(type, type.name() + "/0");
+        }
+
+        @Override
+        public <T extends @Nullable Object> CompletableFuture<T> call(
+                Input request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<Answer, T> reader) {
+            try {
+                return CompletableFuture.completedFuture(reader.apply(answer(request, mode)));
+            } catch (RaftException e) {
+                return CompletableFuture.failedFuture(e);
+            }
+        }
+
+        private Answer answer(Input request, DecidingStateMachine.Mode mode) {
+            int bytes = Input.CODEC.encode(request).length;
+            if (bytes > Batch.MAX_BYTES) {
+                return Answer.of(Problem.of(
+                        Problem.Kind.TOO_LARGE, "command: " + bytes + " bytes, must not exceed " + Batch.MAX_BYTES));
+            }
+            if (mode == DecidingStateMachine.Mode.QUERY) {
+                return machine.query(request);
+            }
+            TestShardBatchContext.LocalCall call = new TestShardBatchContext.LocalCall(request, mode);
+            calls.add(call);
+            settle();
+            return call.outcome().orElseThrow();
+        }
+
+        boolean maybeApplyBatch() {
+            TestShardBatchContext turn = new TestShardBatchContext(calls, now, version);
+            Optional<Batch> next = machine.decide(turn).map(Batch.class::cast);
+            wakeAt = turn.wakeAt;
+            next.ifPresent(batch -> {
+                machine.apply(batch, log);
+                events.addAll(batch.events());
+                batch.messages().forEach(message -> deliveries.add(() -> deliver(message)));
+            });
+            return next.isPresent();
+        }
+
+        private void deliver(Batch.Send message) {
+            LocalShard recipient = shards.get(message.shards());
+            if (recipient == null) {
+                machine.onReturned(new Returned(
+                                message.shards(),
+                                "there is no such type; pass it to TestEntities.of",
+                                message.letter()))
+                        .ifPresent(refund -> machine.apply(refund, log));
+            } else {
+                recipient.machine.apply(Input.CODEC.decode(message.letter()), recipient.log);
+            }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package dev.coracle.entities.internal.local;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The context in which a shard builds one batch in a unit test. The shard always stays the leader, has unlimited
+ * capacity, and never has its effects suspended.
+ */
+public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, Answer> {
+    /** A call that stores its response for the test to read. */
+    public static final class LocalCall implements DecidingStateMachine.Call<Input, Answer> {
+        private final Input request;
+        private final DecidingStateMachine.Mode mode;
+        private @Nullable Answer answer;
+
+        public LocalCall(Input request, DecidingStateMachine.Mode mode) {
+            this.request = request;
+            this.mode = mode;
+        }
+
+        @Override
+        public Input request() {
+            return request;
+        }
+
+        @Override
+        public boolean isAdministration() {
+            return mode == DecidingStateMachine.Mode.ADMINISTRATION;
+        }
+
+        @Override
+        public void answer(Answer value) {
+            answer = value;
+        }
+
+        @Override
+        public void refuseAsFull() {
+            answer = null;
+        }
+
+        /** Returns the response, or empty if the call has not run or was refused because the shard was full. */
+        public Optional<Answer> outcome() {
+            return Optional.ofNullable(answer);
+        }
+    }
+
+    private final Queue<LocalCall> calls;
+    private final Instant now;
+    private final int version;
+    Instant wakeAt = Instant.MAX;
+
+    public TestShardBatchContext(Queue<LocalCall> calls, Instant now, int version) {
+        this.calls = calls;
+        this.now = now;
+        this.version = version;
+    }
+
+    @Override
+    public Optional<DecidingStateMachine.Call<Input, Answer>> nextCall() {
+        return Optional.ofNullable(calls.poll());
+    }
+
+    @Override
+    public long term() {
+        return 1;
+    }
+
+    @Override
+    public Instant now() {
+        return now;
+    }
+
+    @Override
+    public int requiredApplicationVersion() {
+        return version;
+    }
+
+    @Override
+    public int requiredLevel() {
+        return Integer.MAX_VALUE;
+    }
+
+    @Override
+    public boolean isOver() {
+        return false;
+    }
+
+    @Override
+    public boolean isHeld() {
+        return false;
+    }
+
+    @Override
+    public long roomBytes() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
+    public boolean hasReceivedTooMuch() {
+        return false;
+    }
+
+    @Override
+    public double respondingPart() {
+        return 1;
+    }
+
+    @Override
+    public void wakeAt(Instant time) {
+        wakeAt = time;
+    }
+}

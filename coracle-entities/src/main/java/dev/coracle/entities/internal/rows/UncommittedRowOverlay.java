@@ -1,0 +1,118 @@
+package dev.coracle.entities.internal.rows;
+
+import dev.coracle.entities.internal.format.Batch;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Uncommitted row changes on top of another row source. Each command has an overlay on top of its batch's overlay,
+ * which is on top of the applied rows.
+ */
+public final class UncommittedRowOverlay implements RowSource {
+    /** An upper bound on the size of a write's length fields in a log entry. */
+    private static final int WRITE_OVERHEAD_BYTES = 8;
+
+    private final RowSource source;
+    private final NavigableMap<byte[], Batch.Write> writes = new TreeMap<>(Arrays::compareUnsigned);
+    private long bytes;
+
+    public UncommittedRowOverlay(RowSource source) {
+        this.source = source;
+    }
+
+    /** Returns the underlying rows, without this overlay's changes. */
+    public RowSource source() {
+        return source;
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+        Batch.Write own = writes.get(key);
+        return own == null ? source.get(key) : own.value();
+    }
+
+    public boolean hasDeleted(byte[] key) {
+        Batch.Write own = writes.get(key);
+        return own != null && own.value() == null;
+    }
+
+    public void put(byte[] key, byte[] value) {
+        add(new Batch.Write(key, value));
+    }
+
+    public void delete(byte[] key) {
+        add(new Batch.Write(key, null));
+    }
+
+    public void add(Batch.Write write) {
+        Batch.Write replaced = writes.put(write.key(), write);
+        bytes += bytesOf(write) - (replaced == null ? 0 : bytesOf(replaced));
+    }
+
+    private static long bytesOf(Batch.Write write) {
+        byte[] value = write.value();
+        return (long) WRITE_OVERHEAD_BYTES + write.key().length + (value == null ? 0 : value.length);
+    }
+
+    /** Returns the last change of each row, in key order. */
+    public Collection<Batch.Write> writes() {
+        return writes.values();
+    }
+
+    public long bytes() {
+        return bytes;
+    }
+
+    @Override
+    public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+        NavigableMap<byte[], Batch.Write> range = writes.subMap(from, true, end, false);
+        Merge merge = new Merge(
+                (descending ? range.descendingMap() : range).values().iterator(), descending ? -1 : 1, visitor);
+        source.scan(from, end, descending, merge::onSourceRow);
+        merge.visitOwnUpTo(null);
+    }
+
+    private static final class Merge {
+        private final Iterator<Batch.Write> own;
+        private final int direction;
+        private final BiPredicate<byte[], byte[]> visitor;
+        private Batch.@Nullable Write next;
+        private boolean goesOn = true;
+
+        Merge(Iterator<Batch.Write> own, int direction, BiPredicate<byte[], byte[]> visitor) {
+            this.own = own;
+            this.direction = direction;
+            this.visitor = visitor;
+            next = own.hasNext() ? own.next() : null;
+        }
+
+        boolean onSourceRow(byte[] key, byte[] value) {
+            if (!visitOwnUpTo(key) && goesOn) {
+                goesOn = visitor.test(key, value);
+            }
+            return goesOn;
+        }
+
+        /**
+         * Visits the overlay's changes up to and including {@code key}, or all remaining ones for null. Returns whether
+         * that key itself was changed.
+         */
+        boolean visitOwnUpTo(byte @Nullable [] key) {
+            boolean replaced = false;
+            while (goesOn
+                    && next != null
+                    && (key == null || direction * Arrays.compareUnsigned(next.key(), key) <= 0)) {
+                byte[] value = next.value();
+                replaced = Arrays.equals(next.key(), key);
+                goesOn = value == null || visitor.test(next.key(), value);
+                next = own.hasNext() ? own.next() : null;
+            }
+            return replaced;
+        }
+    }
+}

@@ -1,0 +1,125 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.entities.internal.format.RowKeys;
+import java.io.File;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.PerfContext;
+import org.rocksdb.PerfLevel;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+
+/**
+ * Scans a shard's RocksDB, and finds the empty key ranges in which tombstones slow its scans down. Not thread-safe.
+ *
+ * <p>An iterator has to step over each tombstone until a compaction removes it. It can, however, jump over a range that
+ * was deleted in a newer write buffer. Flushing the write buffer and then deleting the empty range therefore makes the
+ * next scan fast, without changing any row. RocksDB's {@code memtable_op_scan_flush_trigger} is no substitute, because
+ * it ignores backward scans and helps only after a compaction.
+ */
+final class RocksRangeScanner {
+    /** The minimum number of consecutive tombstones for which a range deletion is written to speed up later scans. */
+    private static final int MIN_PER_RANGE = 16;
+
+    /** A scan that skips this many tombstones is slow. */
+    private static final int SLOW_SCAN = 500;
+
+    /**
+     * The total number of tombstones that slow scans must have skipped before the write buffer is flushed to speed them
+     * up.
+     */
+    private static final int MIN_PER_FLUSH = 10_000;
+
+    /**
+     * The number of level-0 files at which no flush is started. It is half the number at which RocksDB slows down
+     * writes.
+     */
+    private static final int MAX_LEVEL_0_FILES = 10;
+
+    /**
+     * The free disk space that a flush requires, which is more than a full write buffer. A failed flush would make the
+     * database read-only.
+     */
+    private static final long MIN_FREE_BYTES = 64 << 20;
+
+    /** The keys with {@code from <= key < end}. */
+    record Range(byte[] from, byte[] end) {}
+
+    private long skippedSinceFlush;
+
+    /** Visits the rows, and returns empty ranges that the caller must delete before any other write. */
+    List<Range> scan(RocksDB db, byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor)
+            throws RocksDBException {
+        // Enable the counters on each call, because they are per thread.
+        db.setPerfLevel(PerfLevel.ENABLE_COUNT);
+        List<Range> empty = new ArrayList<>();
+        long skipped = 0;
+        try (PerfContext counters = db.getPerfContext();
+                Slice low = new Slice(from);
+                Slice high = new Slice(end);
+                ReadOptions bounds = new ReadOptions().setIterateLowerBound(low).setIterateUpperBound(high);
+                RocksIterator rows = db.newIterator(bounds)) {
+            byte[] key = null;
+            do {
+                byte[] previous = key;
+                long before = counters.getInternalDeleteSkippedCount();
+                step(rows, previous == null, descending);
+                long tombstones = counters.getInternalDeleteSkippedCount() - before;
+                key = rows.isValid() ? rows.key() : null;
+                if (tombstones >= MIN_PER_RANGE) {
+                    byte[] below = descending ? key : previous;
+                    byte[] above = descending ? previous : key;
+                    empty.add(new Range(below == null ? from : RowKeys.after(below), above == null ? end : above));
+                    skipped += tombstones;
+                }
+            } while (key != null && visitor.test(key, rows.value()));
+        }
+        if (skipped < SLOW_SCAN) {
+            return List.of();
+        }
+        skippedSinceFlush += skipped;
+        if (skippedSinceFlush < MIN_PER_FLUSH || !tryFlush(db)) {
+            return List.of();
+        }
+        skippedSinceFlush = 0;
+        return empty;
+    }
+
+    /** Checks the status at each step, because a range that could not be read must never count as empty. */
+    private static void step(RocksIterator rows, boolean first, boolean descending) throws RocksDBException {
+        if (first && descending) {
+            rows.seekToLast();
+        } else if (first) {
+            rows.seekToFirst();
+        } else if (descending) {
+            rows.prev();
+        } else {
+            rows.next();
+        }
+        rows.status();
+    }
+
+    /** Switches to a new write buffer and flushes the old one in the background, unless that could stall writes or fail. */
+    private static boolean tryFlush(RocksDB db) throws RocksDBException {
+        if (db.getLongProperty("rocksdb.num-immutable-mem-table") > 0
+                || Integer.parseInt(db.getProperty("rocksdb.num-files-at-level0")) >= MAX_LEVEL_0_FILES
+                || new File(db.getName()).getUsableSpace() < MIN_FREE_BYTES) {
+            return false;
+        }
+        // Allow write stalls, because the call would otherwise wait for compactions.
+        try (FlushOptions immediately =
+                new FlushOptions().setAllowWriteStall(true).setWaitForFlush(false)) {
+            db.flush(immediately);
+            return true;
+        } catch (RocksDBException readOnly) {
+            // Ignore the failed flush, because the rows were read correctly. If the disk has a problem, the next write
+            // handles it.
+            return false;
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.GroupType;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.EntityValueCodec;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/** Creates the {@link GroupType} that runs the shards of an entity type. */
+public final class ShardGroupTypeFactory {
+    /**
+     * The group that is retrying a timer or message suspected of causing a crash, or the empty string. All entity types
+     * share this value, because a crash ends the whole JVM.
+     */
+    private static final AtomicReference<String> RETRYING_GROUP = new AtomicReference<>("");
+
+    private ShardGroupTypeFactory() {}
+
+    public static GroupType<Input, Answer, ShardStateMachine> onDisk(EntityType<?> type) {
+        PoisonJobCoordinator neighbours = new PoisonJobCoordinator(RETRYING_GROUP);
+        return of(type, group -> new RocksShard(EntitySchema.of(type), group, neighbours));
+    }
+
+    /** Returns a group type that uses the given state machines, such as {@link InMemoryShard}s in a simulation. */
+    public static GroupType<Input, Answer, ShardStateMachine> of(
+            EntityType<?> type, Function<String, ShardStateMachine> machines) {
+        EntitySchema<?> schema = EntitySchema.of(type);
+        GroupType<Input, Answer, ShardStateMachine> groups =
+                named(type.name(), machines).replicas(schema.replicaCount());
+        for (EntityValueCodec<?> values : schema.shapes()) {
+            groups = groups.namedCodec(values.role(), values.codec());
+        }
+        return groups;
+    }
+
+    /** Returns a group type for clients only. It needs neither the application's classes nor RocksDB. */
+    public static GroupType<Input, Answer, ShardStateMachine> ofClient(String name) {
+        return named(name, group -> {
+            throw new IllegalStateException("a client runs no shard");
+        });
+    }
+
+    private static GroupType<Input, Answer, ShardStateMachine> named(
+            String name, Function<String, ShardStateMachine> machines) {
+        return GroupType.<Input, Answer, ShardStateMachine>of(name, machines, Input.CODEC, Answer.CODEC)
+                .maxEntryBytes(Batch.MAX_BYTES)
+                .commandCheck(ShardGroupTypeFactory::checkMessage);
+    }
+
+    /**
+     * Refuses anything but an entity's message. The framework already refuses proposals, but another group could send
+     * any input as a message.
+     */
+    private static void checkMessage(Input input) {
+        if (!(input instanceof Letter)) {
+            throw new CommandRefusedException(
+                    "a shard of entities takes only calls, and the messages of other entities");
+        }
+    }
+}

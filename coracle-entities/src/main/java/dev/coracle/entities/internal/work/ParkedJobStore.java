@@ -1,0 +1,60 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the parked timers and messages: those that have failed or are paused. Invariant: each has one entry in the
+ * retry index.
+ */
+public final class ParkedJobStore {
+    private final UncommittedRowOverlay rows;
+    private final DueTimeIndex retries;
+    private final BlockedMessageQueues lines;
+    long count;
+
+    ParkedJobStore(UncommittedRowOverlay rows, DueTimeIndex retries, BlockedMessageQueues lines, long count) {
+        this.rows = rows;
+        this.retries = retries;
+        this.lines = lines;
+        this.count = count;
+    }
+
+    public RowValueFormats.@Nullable Parked get(WorkId id) {
+        return count == 0 ? null : rows.get(RowKeys.parked(id), RowValueFormats.PARKED);
+    }
+
+    public void put(WorkId id, RowValueFormats.Parked work) {
+        RowValueFormats.Parked before = get(id);
+        if (before != null) {
+            retries.remove(before.retryMillis(), id.number());
+        } else {
+            count++;
+            if (work.blocksLine()) {
+                lines.block(id.key());
+            }
+        }
+        rows.put(RowKeys.parked(id), RowValueFormats.PARKED.encode(work));
+        retries.add(work.retryMillis(), id.number(), RowKeys.parked(id));
+    }
+
+    public void force(WorkId id, RowValueFormats.Parked work, long timeMillis) {
+        put(id, new RowValueFormats.Parked(timeMillis, true, work.failures(), work.letter(), work.timerRow()));
+    }
+
+    /** Removes a parked timer or message. Does nothing if it does not exist. */
+    public void remove(WorkId id) {
+        RowValueFormats.Parked work = get(id);
+        if (work != null) {
+            count--;
+            rows.delete(RowKeys.parked(id));
+            retries.remove(work.retryMillis(), id.number());
+            if (work.blocksLine()) {
+                lines.unblock(id.key());
+            }
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
+import dev.coracle.entities.internal.rows.RowSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that the shard will have if the batch under construction is accepted. A new instance is created for each
+ * batch.
+ */
+public final class UncommittedBatchState {
+    public final UncommittedRowOverlay rows;
+    public final OutgoingEventsAndMessages outgoing = new OutgoingEventsAndMessages();
+    public final ShardMessageInbox inbox;
+    public final BlockedMessageQueues lines;
+    public final ParkedJobStore parking;
+    public final EntityTimerStore timers;
+    public final ExpiredRowSweeper chores;
+    public final long nowMillis;
+    public Progress.@Nullable Mark mark;
+    public final List<Progress.Suspicion> suspicions;
+    public final DueTimeIndex timerIndex;
+    public final DueTimeIndex retryIndex;
+    public final DueTimeIndex lineIndex;
+
+    /**
+     * The part of the retry index that holds the paused timers and messages. All its entries count as due, so that they
+     * can be examined when a pause ends.
+     */
+    public final DueTimeIndex pausedIndex;
+
+    private final ShardMetadata head;
+    private final DueTimeIndex choreIndex;
+    private long lastId;
+
+    public UncommittedBatchState(RowSource applied, ShardMetadata head, long nowMillis) {
+        Progress before = head.progress();
+        this.head = head;
+        this.nowMillis = nowMillis;
+        lastId = before.lastId();
+        mark = before.mark();
+        suspicions = new ArrayList<>(before.suspicions());
+        rows = new UncommittedRowOverlay(applied);
+        timerIndex = new DueTimeIndex(RowKeys.TIMERS, before.timers(), rows, nowMillis);
+        retryIndex = new DueTimeIndex(RowKeys.RETRIES, before.retries(), rows, nowMillis);
+        pausedIndex = new DueTimeIndex(
+                RowKeys.RETRIES,
+                new Progress.Cursor(RowValueFormats.Parked.PAUSED_MILLIS, 0, 0),
+                rows,
+                2 * RowValueFormats.Parked.PAUSED_MILLIS);
+        lineIndex = new DueTimeIndex(RowKeys.LINES, before.lines(), rows, nowMillis);
+        choreIndex = new DueTimeIndex(RowKeys.CHORES, before.chores(), rows, nowMillis);
+        inbox = new ShardMessageInbox(head, rows);
+        lines = new BlockedMessageQueues(
+                rows, lineIndex, inbox, this::nextId, before.counts().inLines());
+        parking = new ParkedJobStore(rows, retryIndex, lines, before.parked());
+        timers = new EntityTimerStore(rows, timerIndex, parking, before.counts().timers());
+        chores = new ExpiredRowSweeper(
+                rows,
+                choreIndex,
+                timers,
+                this::nextId,
+                nowMillis,
+                before.counts().keys());
+    }
+
+    public long nextId() {
+        return ++lastId;
+    }
+
+    /** Returns the number of messages in the inbox, plus one entity's blocked messages, plus the parked jobs. */
+    public long waitingJobs(String entity) {
+        return head.received() - inbox.taken + lines.length(entity) + parking.count;
+    }
+
+    public long bytes() {
+        return rows.bytes() + outgoing.bytes();
+    }
+
+    /** Returns true if the batch changes the shard. IDs that rolled-back commands have consumed do not count. */
+    public boolean hasChanges() {
+        return bytes() > 0 || !progress(head.progress().lastId()).equals(head.progress());
+    }
+
+    /** Returns the next future time at which something may be due, or {@code Long.MAX_VALUE}. */
+    public long nextDueMillis() {
+        return Stream.of(timerIndex, retryIndex, choreIndex)
+                .mapToLong(index -> index.position().timeMillis())
+                .filter(time -> time > nowMillis)
+                .reduce(Long.MAX_VALUE, Math::min);
+    }
+
+    public Batch toBatch() {
+        return new Batch(
+                head.basis(), progress(lastId), List.copyOf(rows.writes()), outgoing.events, outgoing.messages);
+    }
+
+    private Progress progress(long id) {
+        return new Progress(
+                id,
+                inbox.takenIndex,
+                inbox.takenBytes,
+                parking.count,
+                timerIndex.cursor(),
+                retryIndex.cursor(),
+                lineIndex.cursor(),
+                choreIndex.cursor(),
+                mark,
+                new Progress.Counts(timers.count, chores.keys, inbox.taken, lines.count),
+                List.copyOf(suspicions));
+    }
+}

@@ -1,0 +1,66 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The groups that a backup should include.
+ *
+ * @param named the group names if the caller listed them explicitly; otherwise null, in which case groups that are
+ *     created during the backup may be included too
+ */
+public record BackupGroupFilter(
+        Predicate<String> wanted, @Nullable Set<String> named) {
+    public static BackupGroupFilter matching(Predicate<String> wanted) {
+        return new BackupGroupFilter(wanted, null);
+    }
+
+    public static BackupGroupFilter of(Collection<String> groups) {
+        Set<String> named = new TreeSet<>(groups);
+        return new BackupGroupFilter(named::contains, named);
+    }
+
+    /**
+     * Returns the backup header for the selected groups. Throws an {@link IllegalArgumentException} if a named group
+     * does not exist.
+     */
+    public HostBackupHeader headOf(CatalogueState catalogue) {
+        return HostBackupHeader.of(
+                catalogue, named == null ? clustersIn(catalogue).keySet() : named);
+    }
+
+    /** Returns whether the selection includes every group in the catalogue. */
+    public boolean covers(CatalogueState catalogue) {
+        return catalogue.groups().keySet().stream().allMatch(wanted);
+    }
+
+    /** Returns whether the selection names at most one group, so that consistency between groups does not matter. */
+    public boolean isSingle() {
+        return named != null && named.size() <= 1;
+    }
+
+    /**
+     * Returns true if no selected group was created, deleted, restored or recovered between two states of the
+     * catalogue.
+     */
+    boolean isUnchanged(CatalogueState before, CatalogueState after) {
+        long stillThere = after.groups().values().stream()
+                .filter(row -> row.id() >= before.nextGroup())
+                .count();
+        return clustersIn(before).equals(clustersIn(after))
+                && (named != null || stillThere == after.nextGroup() - before.nextGroup());
+    }
+
+    private Map<String, Long> clustersIn(CatalogueState catalogue) {
+        return catalogue.groups().values().stream()
+                .filter(row -> wanted.test(row.name()))
+                .collect(Collectors.toMap(CatalogueGroupRecord::name, CatalogueGroupRecord::clusterId));
+    }
+}

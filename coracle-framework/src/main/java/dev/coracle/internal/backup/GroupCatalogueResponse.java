@@ -1,0 +1,40 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.CatalogueState;
+import java.util.Arrays;
+
+/**
+ * A host's response to a request for the catalogue of groups. If {@code needsCut} is false, only the catalogue is
+ * encoded, so that clients of all releases can read the response.
+ *
+ * @param needsCut whether a backup must be coordinated across the groups by a {@link ConsistentBackup}. This is the
+ *     case if the groups have effects (events, messages or timers), or may be created and deleted at run time
+ */
+public record GroupCatalogueResponse(CatalogueState catalogue, boolean needsCut) {
+    /**
+     * The byte that precedes the catalogue if {@code needsCut} is true. It cannot be confused with a catalogue's
+     * version byte.
+     */
+    private static final byte NEEDS_CUT = (byte) 0x80;
+
+    /**
+     * Encodes a request for the catalogue: the remaining timeout, followed by a flag that distinguishes this client
+     * from older ones, which send only the timeout.
+     */
+    public static byte[] request(long leftNanos) {
+        return new ByteWriter().int64(leftNanos).bool(true).toByteArray();
+    }
+
+    public byte[] encode() {
+        byte[] bytes = catalogue.forClients().encode();
+        return needsCut ? new ByteWriter().int8(NEEDS_CUT).rest(bytes).toByteArray() : bytes;
+    }
+
+    public static GroupCatalogueResponse decode(byte[] bytes) throws MalformedException {
+        boolean needsCut = bytes.length > 0 && bytes[0] == NEEDS_CUT;
+        return new GroupCatalogueResponse(
+                CatalogueState.decode(Arrays.copyOfRange(bytes, needsCut ? 1 : 0, bytes.length)), needsCut);
+    }
+}

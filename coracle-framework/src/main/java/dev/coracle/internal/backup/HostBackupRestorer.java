@@ -1,0 +1,320 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.StartException;
+import dev.coracle.StoreRevisions;
+import dev.coracle.World;
+import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.ConfChangeContextCodec;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.node.Agent;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.WalOptions;
+import dev.coracle.wal.shared.HostStorage;
+import dev.coracle.wal.shared.SharedLogOptions;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+
+/**
+ * Restores backups into the data directory of a new cluster with one host. An instance is used once: add the backups,
+ * and then call {@link #run}.
+ */
+public final class HostBackupRestorer {
+    private static final long GROUP = 0;
+
+    /** An upper bound on the log's overhead per entry, including a hard state and a snapshot record. */
+    private static final int SLACK_BYTES = 1 << 10;
+
+    private final World world;
+    private final StoreRevisions revisions;
+    private final Map<String, GroupDeclaration> declarations = new LinkedHashMap<>();
+
+    /** The stream with each group's backup, in the order in which they are read. Several groups may share a stream. */
+    private final Map<String, InputStream> streams = new LinkedHashMap<>();
+
+    private final Map<String, Options> options = new HashMap<>();
+
+    /**
+     * The restore options for the groups of one backup.
+     *
+     * @param publishes whether the restored groups may publish their events without waiting for an operator
+     * @param lastEvents receives each group's last event when the restore is complete
+     */
+    public record Options(boolean publishes, Consumer<LastEvent> lastEvents) {}
+
+    public HostBackupRestorer(World world, StoreRevisions revisions) {
+        this.world = world;
+        this.revisions = revisions;
+    }
+
+    /** Reads the {@link HostBackupHeader} of a backup of several groups, and adds those groups to this restore. */
+    public void addHost(InputStream backup, Options wanted) throws IOException, StartException {
+        HostBackupHeader head = HostBackupHeader.read(backup);
+        for (GroupDeclaration declared : head.declarations()) {
+            declare(declared);
+        }
+        for (String group : head.groups()) {
+            add(group, backup, wanted);
+        }
+    }
+
+    /** Adds a single group with its {@link GroupBackupFormat}. */
+    public void addGroup(String name, ImmutableGroupProperties traits, InputStream backup, Options wanted) throws StartException {
+        declare(new GroupDeclaration(name, 0, traits, 0));
+        add(name, backup, wanted);
+    }
+
+    private void declare(GroupDeclaration declared) throws StartException {
+        GroupDeclaration other = declarations.putIfAbsent(declared.name(), declared);
+        if (other != null && !other.equals(declared)) {
+            throw refused(
+                    "two backups have different groups or shards named \"" + declared.name() + "\": leave one out");
+        }
+    }
+
+    private void add(String group, InputStream backup, Options wanted) throws StartException {
+        options.put(group, wanted);
+        if (streams.putIfAbsent(group, backup) != null) {
+            throw refused("the group \"" + group + "\" is in two backups: leave one out");
+        }
+    }
+
+    /**
+     * Writes the new host's data directory. The cluster file is written last, so no host can start from an incomplete
+     * restore.
+     */
+    public void run(Path path) throws IOException, StartException, StorageException {
+        requireComplete();
+        GroupBackupFormat.Reader first =
+                new GroupBackupFormat.Reader(streams.values().iterator().next());
+        BackupHeader origin = first.head();
+        long id = Math.max(1, CatalogueReplicaRecord.hostOf(origin.id()));
+        CatalogueCommand.Declare declare = new CatalogueCommand.Declare(
+                List.copyOf(declarations.values()), world.random().nextLong());
+        GroupCatalogue catalogue = new GroupCatalogue();
+        catalogue.follow(ConfState.ofVoters(id));
+        String refusal = catalogue.apply(declare);
+        if (!refusal.equals(GroupCatalogue.ACCEPTED)) {
+            throw refused(refusal);
+        }
+
+        List<Runnable> reports = new ArrayList<>();
+        try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
+            directory.beginRestore();
+            CompatibilityVersion required = CompatibilityVersion.ofHosts(false);
+            try (HostStorage files = openFiles(path)) {
+                LogStore root = files.openLog(HostStorage.ROOT);
+                Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
+                GroupBackupFormat.Reader reader = first;
+                for (Map.Entry<String, InputStream> next : streams.entrySet()) {
+                    CatalogueGroupRecord row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
+                    try {
+                        Options wanted = Objects.requireNonNull(options.get(row.name()));
+                        RestoredLogSummary restored = writer.restore(
+                                row,
+                                reader == null ? new GroupBackupFormat.Reader(next.getValue()) : reader,
+                                wanted.publishes());
+                        reports.add(() -> restored.lastEventOf(row.name(), streams.keySet())
+                                .ifPresent(wanted.lastEvents()));
+                        CompatibilityVersion needed = restored.required();
+                        required = required.max(new CompatibilityVersion(needed.level(), false, needed.application()));
+                    } catch (IOException e) {
+                        throw new IOException("group \"" + row.name() + "\" cannot be restored: " + e, e);
+                    }
+                    reader = null;
+                }
+                Bytes details =
+                        ConfChangeContextCodec.encode(new MemberTable.Details(origin.address(), origin.incarnation()));
+                EntryId last = writer.found(root, new EntryId(0, 0), origin, details, required);
+                byte[] command = EntryEnvelope.wrap(CatalogueCommand.CODEC.encode(declare));
+                writer.commit(root, new Entry(last.term(), last.index() + 1, EntryType.NORMAL, command));
+                root.syncCommit();
+            }
+            finish(directory, origin, id, required);
+        }
+        reports.forEach(Runnable::run);
+    }
+
+    /**
+     * Writes a host's data directory like {@link #run}, but without the groups. Their backups are only validated, and
+     * their names are reserved for a later restore into the running cluster.
+     */
+    public void runWithoutGroups(Path path) throws IOException, StartException, StorageException {
+        requireGroups();
+        List<BackupHeader> heads = new ArrayList<>();
+        for (InputStream stream : streams.values()) {
+            GroupBackupFormat.Reader reader = new GroupBackupFormat.Reader(stream);
+            reader.data().transferTo(OutputStream.nullOutputStream());
+            reader.readEntries(entry -> {});
+            heads.add(reader.head());
+        }
+        BackupHeader origin = heads.get(0);
+        long id = Math.max(1, CatalogueReplicaRecord.hostOf(origin.id()));
+        try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
+            directory.beginRestore();
+            try (HostStorage files = openFiles(path)) {
+                LogStore root = files.openLog(HostStorage.ROOT);
+                new Writer(world, path, files, root.housekeeping(), id, revisions)
+                        .foundRoot(root, origin, CatalogueState.awaiting(id, declarations.keySet()));
+            }
+            finish(directory, origin, id, CompatibilityVersion.PLACEMENT);
+        }
+    }
+
+    private HostStorage openFiles(Path path) throws StorageException {
+        return new HostStorage(
+                world.disk(),
+                path,
+                SharedLogOptions.of(WalOptions.DEFAULTS, world.threads().heap().maxBytes()));
+    }
+
+    private void finish(DataDirectory directory, BackupHeader origin, long id, CompatibilityVersion required)
+            throws StorageException {
+        long clusterId = ClusterIds.restored(world.random().nextLong());
+        directory.setAwaitsVote(false);
+        directory.setFounder(false);
+        directory.setClusterFile(RestoredLogSummary.clusterFile(origin, clusterId, origin.clusterName(), id, ClusterKindMatcher.HOST)
+                .withFloor(required));
+    }
+
+    private void requireGroups() throws StartException {
+        if (streams.isEmpty()) {
+            throw refused("the backups hold no group");
+        }
+    }
+
+    private void requireComplete() throws StartException {
+        requireGroups();
+        if (streams.size() > CatalogueState.MAX_REPLICAS) {
+            throw refused(
+                    "the backups hold " + streams.size() + " groups, and one host runs at most "
+                            + CatalogueState.MAX_REPLICAS
+                            + ". Use `cluster restore --without-groups`, let enough hosts join, and restore into the running cluster");
+        }
+        RestoredRevisionLimiter.requireStore(revisions, declarations.values());
+        for (GroupDeclaration declared : declarations.values()) {
+            List<String> missing = new ArrayList<>(declared.groupNames());
+            missing.removeAll(streams.keySet());
+            if (!missing.isEmpty()) {
+                throw refused("the backups lack " + missing.size() + " of the " + declared.shards() + " shards of \""
+                        + declared.name() + "\", such as \"" + missing.get(0)
+                        + "\". A set must be complete: add a backup"
+                        + " of those shards");
+            }
+        }
+    }
+
+    static StartException refused(String reason) {
+        return new StartException(StartException.Kind.CONTRADICTION, reason);
+    }
+
+    /** Writes the logs of the restored host. {@code id} is the host's ID, which is also its member ID in each group. */
+    private record Writer(
+            World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
+        /** Writes one group's replica from its backup. */
+        RestoredLogSummary restore(CatalogueGroupRecord row, GroupBackupFormat.Reader reader, boolean publishes)
+                throws IOException, StartException, StorageException {
+            long key = row.replicas().get(0).key();
+            ImmutableGroupProperties traits = row.traits();
+            LogStore log = files.openLog(key);
+            SnapshotStore snapshots = CheckpointSnapshotStore.forStreams(
+                    new CheckpointDirectories(world.disk(), files.snapshotFiles(key)));
+            makeRoom(log, 0);
+            RestoredRevisionLimiter small = RestoredRevisionLimiter.ifWanted(revisions, traits);
+            BackupDigestRangeFinder agreed = new BackupDigestRangeFinder();
+            GroupBackupFormat.EntrySink entries = entry -> commit(log, agreed.take(entry));
+            RestoredGroupBootstrap group =
+                    new RestoredGroupBootstrap(id, small == null ? entries : small.beforeEntries(entries));
+            RestoredLogSummary.Snapshots store = RestoredLogSummary.Snapshots.of(snapshots, log);
+            RestoredLogSummary restored =
+                    group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
+            VerifiedDigestIndexFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
+            EntryId last = found(
+                    log, restored.last(), reader.head(), Bytes.EMPTY, CompatibilityVersion.ofHosts(traits.onDisk()));
+            if (small != null) {
+
+                commit(log, small.entryAfter(last, row.clusterId(), world.timeMillis()));
+            } else if (publishes) {
+                group.release(restored, last, row.clusterId());
+            }
+            return restored;
+        }
+
+        /** Initializes the root group's log with a snapshot of the given catalogue. */
+        void foundRoot(LogStore root, BackupHeader origin, CatalogueState catalogue)
+                throws IOException, StorageException {
+            MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());
+            SortedMap<Long, MemberTable.Details> members = MemberIds.byId();
+            members.put(id, details);
+            MemberTable table =
+                    new MemberTable(members, MemberIds.sorted(List.of()), id + 1, CompatibilityVersion.PLACEMENT);
+            SnapshotMetadata snapshot = new SnapshotMetadata(1, 1, ConfState.ofVoters(id));
+            makeRoom(root, 0);
+            RestoredLogSummary.Snapshots.of(files.snapshotFiles(HostStorage.ROOT), root)
+                    .write(
+                            snapshot,
+                            new SnapshotHeader(table, ClientSessionTable.none(), null),
+                            new ByteArrayInputStream(catalogue.encode()));
+            found(root, snapshot.id(), origin, ConfChangeContextCodec.encode(details), CompatibilityVersion.PLACEMENT);
+            root.syncCommit();
+        }
+
+        EntryId found(LogStore log, EntryId last, BackupHeader backup, Bytes details, CompatibilityVersion required)
+                throws IOException, StorageException {
+            return new RestoredGroupBootstrap(id, entry -> commit(log, entry))
+                    .found(last, Math.max(world.timeMillis(), backup.timeMillis()), details, required);
+        }
+
+        /** Appends an entry and marks it as committed, which allows the log store to move the entry out of memory. */
+        void commit(LogStore log, Entry entry) throws StorageException {
+            makeRoom(log, entry.encodedSize());
+            log.append(GROUP, new HardState(entry.term(), 0, entry.index()), List.of(entry));
+        }
+
+        private void makeRoom(LogStore log, long bytes) throws StorageException {
+            while (!log.makeRoom(GROUP, bytes + SLACK_BYTES)) {
+                if (housekeeping.doWork(world.clock().nanoTime()) == 0) {
+                    throw new StorageException(
+                            "the disk of " + path + " is full, or cannot be written: make room, and restore again");
+                }
+            }
+        }
+    }
+}

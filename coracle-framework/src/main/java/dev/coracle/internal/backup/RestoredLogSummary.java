@@ -1,0 +1,135 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.codec.Dialect;
+import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.effects.state.LastEventIdFinder;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.HardState;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A summary of the data that restoring a backup has written to an empty log.
+ *
+ * @param last the ID of the last entry, or of the snapshot if there are no entries
+ * @param required the version that the backup requires
+ * @param lastEvent the position of the last event, or null if the commands have no effects
+ */
+public record RestoredLogSummary(
+        EntryId last,
+        CompatibilityVersion required,
+        @Nullable LastEvent lastEvent) {
+    private static final long GROUP = 0;
+
+    /** Stores the snapshot with which a restored log starts. */
+    public interface Snapshots {
+        void write(SnapshotMetadata metadata, SnapshotHeader head, InputStream rest)
+                throws IOException, StorageException;
+
+        static Snapshots of(SnapshotStore store, LogStore log) {
+            return (metadata, head, rest) -> {
+                try (SnapshotStore.Sink sink = store.create(GROUP, metadata)) {
+                    head.write(sink.data());
+                    rest.transferTo(sink.data());
+                    sink.commit();
+                }
+                beginAt(metadata, log);
+            };
+        }
+    }
+
+    /** Records a stored snapshot as the beginning of an empty log. */
+    public static void beginAt(SnapshotMetadata snapshot, LogStore log) throws StorageException {
+        log.appendSnapshot(GROUP, snapshot);
+        log.append(GROUP, new HardState(snapshot.term(), 0, snapshot.index()), List.of());
+    }
+
+    /**
+     * Writes a backup's snapshot and entries. The old members are removed from the snapshot, and configuration changes
+     * are replaced by empty entries. Otherwise the restored member would contact old members that may still be running.
+     *
+     * @param id the ID of the restored snapshot's only member
+     * @param members derives the restored snapshot's member table from the backup's
+     * @param entries appends each entry to the log
+     */
+    public static RestoredLogSummary fill(
+            GroupBackupFormat.Reader reader,
+            long id,
+            UnaryOperator<MemberTable> members,
+            Snapshots snapshots,
+            GroupBackupFormat.EntrySink entries)
+            throws IOException, StorageException {
+        EntryId start = reader.head().snapshot().id();
+        SnapshotMetadata snapshot = new SnapshotMetadata(start.index(), start.term(), ConfState.ofVoters(id));
+        LastEventIdFinder source = new LastEventIdFinder();
+        CompatibilityVersion[] required = {CompatibilityVersion.NONE};
+        if (snapshot.index() > 0) {
+            InputStream data = reader.data();
+            SnapshotHeader head = SnapshotHeader.read(data);
+            required[0] = head.table().required();
+            snapshots.write(snapshot, head.with(members.apply(head.table())), source.readSnapshot(start, head, data));
+        }
+        long[] term = {snapshot.term()};
+        reader.readEntries(entry -> {
+            term[0] = entry.term();
+            boolean change = entry.type() != EntryType.NORMAL;
+            Entry kept = change ? new Entry(entry.term(), entry.index(), EntryType.NORMAL, null) : entry;
+            entries.accept(kept);
+            source.readEntry(kept);
+            required[0] = required[0].max(EntryEnvelope.RequireVersion.in(kept.data()));
+        });
+        return new RestoredLogSummary(
+                new EntryId(term[0], reader.head().lastIndex()),
+                required[0],
+                source.lastEvent(reader.head().lastIndex()).orElse(null));
+    }
+
+    /**
+     * Returns the last event to report for {@code group} after the groups in {@code restored} have been restored
+     * together. A group that was copied from another may still name the original group as its event source. In that
+     * case the result is empty if the original is restored too, so that only one last event is reported for that
+     * source.
+     */
+    public Optional<LastEvent> lastEventOf(String group, Collection<String> restored) {
+        return Optional.ofNullable(lastEvent)
+                .filter(event -> event.group().equals(group) || !restored.contains(event.group()));
+    }
+
+    /** Returns the cluster file for the only member of a new cluster, at the address recorded in a backup. */
+    public static ClusterIdentityFile clusterFile(BackupHeader head, long clusterId, String name, long member, String runs) {
+        return new ClusterIdentityFile(
+                        Dialect.NATIVE,
+                        clusterId,
+                        name,
+                        member,
+                        head.incarnation(),
+                        ClusterIdentityFile.State.MEMBER,
+                        head.address(),
+                        List.of(),
+                        MemberIds.byId(),
+                        MemberIds.byId(),
+                        ClusterIdentityFile.Past.NONE,
+                        CompatibilityVersion.NONE,
+                        runs,
+                        ClusterIdentityFile.Founding.NONE)
+                .inNewCluster(clusterId);
+    }
+}

@@ -1,0 +1,44 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The hosts on which a group should run. The group's replicas on all other hosts are to be removed.
+ *
+ * @param hosts the host IDs in ascending order, including the assignment's leader and its move target, if any
+ */
+public record GroupHostLayout(List<Long> hosts, ReplicaAssignment assignment) {
+    public GroupHostLayout {
+        hosts = hosts.stream().distinct().sorted().toList();
+        if (!hosts.contains(assignment.leader())
+                || (assignment.target() != 0 && !hosts.contains(assignment.target()))) {
+            throw new IllegalArgumentException("hosts: " + hosts + " must include those of " + assignment);
+        }
+    }
+
+    void write(ByteWriter out) {
+        assignment.write(out.ids(hosts));
+    }
+
+    static GroupHostLayout read(ByteReader in) throws MalformedException {
+        return new GroupHostLayout(in.ids("hosts"), ReplicaAssignment.read(in));
+    }
+
+    static void writeAll(Map<String, GroupHostLayout> byGroup, ByteWriter out) {
+        out.int32(byGroup.size());
+        new TreeMap<>(byGroup).forEach((name, layout) -> layout.write(out.text(name)));
+    }
+
+    static Map<String, GroupHostLayout> readAll(ByteReader in) throws MalformedException {
+        Map<String, GroupHostLayout> byGroup = new TreeMap<>();
+        for (int i = in.count("layouts", 1); i > 0; i--) {
+            byGroup.put(in.text("group"), read(in));
+        }
+        return byGroup;
+    }
+}

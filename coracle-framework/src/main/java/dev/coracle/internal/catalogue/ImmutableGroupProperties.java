@@ -1,0 +1,59 @@
+package dev.coracle.internal.catalogue;
+
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The properties of a group that are fixed when it is created.
+ *
+ * @param type the name of the group's type
+ * @param kind the kind of application that the group runs; see {@link ClusterKindMatcher}
+ * @param onDisk whether the group's state machine is disk-based
+ */
+public record ImmutableGroupProperties(String type, String kind, boolean onDisk) {
+    public ImmutableGroupProperties {
+        GroupNames.require("type", type);
+    }
+
+    /**
+     * Returns how the declared traits conflict with these, worded to follow the group's name in an error message.
+     * Returns null if there is no conflict.
+     */
+    public @Nullable String conflict(ImmutableGroupProperties declared) {
+        if (!type.equals(declared.type)) {
+            return "has the type \"" + type + "\", and is declared with \"" + declared.type + "\"";
+        }
+        if (!ClusterKindMatcher.match(kind, declared.kind)) {
+            return "is " + ClusterKindMatcher.describe(kind) + ", and is declared as " + ClusterKindMatcher.describe(declared.kind);
+        }
+        return onDisk == declared.onDisk
+                ? null
+                : "has its state machine " + place() + ", and is declared with one " + declared.place();
+    }
+
+    /**
+     * Returns advice to append to a {@link #conflict} message if the group can be migrated to the declared traits, and
+     * otherwise an empty string.
+     */
+    String adviceFor(ImmutableGroupProperties declared) {
+        return !onDisk && declared.onDisk && type.equals(declared.type)
+                ? ". To move it to the disk, take a backup, start a new cluster that declares it on disk, and run"
+                        + " `cluster restore-groups --replace` there: see docs/guide/disk-state.md"
+                : "";
+    }
+
+    private String place() {
+        return onDisk ? "on disk" : "on the heap";
+    }
+
+    void write(ByteWriter out) {
+        out.text(type).text(kind).bool(onDisk);
+    }
+
+    static ImmutableGroupProperties read(ByteReader in) throws MalformedException {
+        return new ImmutableGroupProperties(in.text("type"), in.text("kind"), in.bool("onDisk"));
+    }
+}

@@ -1,0 +1,55 @@
+package dev.coracle.internal.catalogue;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Per-host counts of the replicas and leaders in the catalogue. Immutable.
+ *
+ * @param replicas the number of replicas on each host, including those that are leaving
+ * @param staying the number of replicas that are not leaving, by host and group type
+ * @param leaders the number of groups that each host should lead
+ * @param assigned the number of groups that run on only some of the hosts
+ */
+public record ReplicaCountsByHost(
+        Map<Long, Integer> replicas, Map<Share, Integer> staying, Map<Long, Integer> leaders, int assigned) {
+    static final ReplicaCountsByHost EMPTY = new ReplicaCountsByHost(Map.of(), Map.of(), Map.of(), 0);
+
+    /** The key under which the replicas of one group type on one host are counted. */
+    public record Share(long host, String type) {}
+
+    public int replicasOn(long host) {
+        return replicas.getOrDefault(host, 0);
+    }
+
+    ReplicaCountsByHost with(List<CatalogueGroupRecord> removed, List<CatalogueGroupRecord> added) {
+        ReplicaCountsByHost next =
+                new ReplicaCountsByHost(new HashMap<>(replicas), new HashMap<>(staying), new HashMap<>(leaders), 0);
+        int difference = next.count(removed, -1) + next.count(added, 1);
+        return new ReplicaCountsByHost(next.replicas, next.staying, next.leaders, assigned + difference);
+    }
+
+    /**
+     * Adds the given rows to the counts, or subtracts them if {@code sign} is -1. Returns the change in the number of
+     * groups that run on only some of the hosts.
+     */
+    private int count(List<CatalogueGroupRecord> rows, int sign) {
+        int difference = 0;
+        for (CatalogueGroupRecord row : rows) {
+            for (CatalogueReplicaRecord replica : row.replicas()) {
+                add(replicas, replica.host(), sign);
+                add(staying, new Share(replica.host(), row.traits().type()), replica.leaving() ? 0 : sign);
+            }
+            add(leaders, row.leaderHost(), sign);
+            difference += row.assignment() == null ? 0 : sign;
+        }
+        return difference;
+    }
+
+    private static <K> void add(Map<K, Integer> counts, K key, int amount) {
+        if (counts.merge(key, amount, Integer::sum) == 0) {
+            counts.remove(key);
+        }
+    }
+}

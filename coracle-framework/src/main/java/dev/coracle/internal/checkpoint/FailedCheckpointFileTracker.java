@@ -1,0 +1,70 @@
+package dev.coracle.internal.checkpoint;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the checkpoint files that may be corrupt because a read or a checksum check has failed. A snapshot that
+ * contains such a file can be opened only if the file passes a new check. If the check fails, transfers and backups
+ * fail before they send any data, and the node takes a new checkpoint. Thread-safe.
+ */
+final class FailedCheckpointFileTracker {
+    private final Set<CheckpointFileList.File> files = ConcurrentHashMap.newKeySet();
+    private volatile Runnable listener = () -> {};
+    private volatile @Nullable String lastingFault;
+
+    /**
+     * Returns a description of the corrupt or unreadable file that prevents this member from sending checkpoints, or
+     * null if there is none. The description is cached from the last check by the {@link CorruptFileMonitor}.
+     */
+    @Nullable
+    String lastingFault() {
+        return lastingFault;
+    }
+
+    void setLastingFault(@Nullable String text) {
+        lastingFault = text;
+    }
+
+    /** Sets the action to run whenever reading a file fails. The action must not block. */
+    void onFailure(Runnable action) {
+        listener = action;
+    }
+
+    void add(CheckpointFileList.File file) {
+        files.add(file);
+        listener.run();
+    }
+
+    List<CheckpointFileList.File> in(Checkpoint checkpoint) {
+        return checkpoint.list().files().stream().filter(files::contains).toList();
+    }
+
+    /** Verifies a suspect file again, and clears the suspicion if the file is intact. */
+    void recheck(Checkpoint checkpoint, CheckpointFileList.File file) throws IOException, Checkpoint.DamagedException {
+        checkpoint.check(file, true);
+        files.remove(file);
+    }
+
+    /**
+     * Checks that all of a checkpoint's files exist with the right size, and verifies the checksums of the suspect
+     * files.
+     */
+    void check(Checkpoint checkpoint) throws IOException, Checkpoint.DamagedException {
+        for (CheckpointFileList.File file : checkpoint.list().files()) {
+            try {
+                if (files.contains(file)) {
+                    recheck(checkpoint, file);
+                } else {
+                    checkpoint.check(file, false);
+                }
+            } catch (IOException | Checkpoint.DamagedException e) {
+                add(file);
+                throw e;
+            }
+        }
+    }
+}

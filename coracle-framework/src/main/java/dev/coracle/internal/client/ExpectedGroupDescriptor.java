@@ -1,0 +1,47 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.rpc.GroupLocations;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The name, type and kind that the application expects a hosted group to have.
+ *
+ * @param set the name of the shard set through which the group is used, or empty
+ * @param shards the number of shards in that set, or 0 if unknown
+ */
+record ExpectedGroupDescriptor(String name, String type, String kind, String set, int shards) {
+    /** Returns a description of how the located group differs from the expected one, or null if it matches. */
+    @Nullable
+    String conflict(GroupLocations.Location location) {
+        ImmutableGroupProperties traits = location.row().traits();
+        if (!traits.type().equals(type)) {
+            return "has the type \"" + traits.type() + "\", but this client asks for \"" + type
+                    + "\". Use the hosts' GroupType";
+        }
+        if (!ClusterKindMatcher.match(traits.kind(), kind)) {
+            return "runs " + ClusterKindMatcher.describe(traits.kind()) + ", but this client expects "
+                    + ClusterKindMatcher.describe(kind) + ". Use the hosts' GroupType";
+        }
+        return shards == 0 || shards == location.shards()
+                ? null
+                : "is now one of " + location.shards() + " shards, not of " + shards + ". Open a new client";
+    }
+
+    /**
+     * Returns the error message for a host that does not recognize the group's cluster ID, and therefore runs no
+     * replica of the group.
+     */
+    String noReplicaAt(String address) {
+        return address + " runs no replica of \"" + name + "\": the host lacks the type \"" + type
+                + "\", its replica is starting or has stopped, or it belongs to another cluster. HostClient.status tells which";
+    }
+
+    String absence() {
+        return set.isEmpty()
+                ? "there is no group \"" + name
+                        + "\". Correct the name, which for a shard ends with its number, as in carts/0, or declare it with RaftHostBuilder.group, or create it"
+                : "there are no shards \"" + set + "\". Correct the name, or declare them with RaftHostBuilder.shards";
+    }
+}

@@ -1,0 +1,247 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.Verification;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.effects.leader.EffectAdminClient;
+import dev.coracle.internal.membership.TransferLeadershipTask;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.verify.ClusterStateVerifier;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends an operator's requests to an individual hosted group. Operators refer to replicas by host ID, while a group
+ * knows only its member IDs, so this class translates between the two.
+ */
+public final class HostedGroupAdminClient {
+    /** A group's location, together with the list of hosts at the time of the lookup. */
+    private record Located(MembersReply hosts, GroupLocations.Location location) {
+        CatalogueGroupRecord row() {
+            return location.row();
+        }
+
+        /** Returns the group's replicas on the hosts that are still members of the cluster. */
+        List<Member> members() {
+            List<Member> members = new ArrayList<>();
+            for (Member host : hosts.list().members()) {
+                CatalogueReplicaRecord replica = row().replicaOn(host.id());
+                if (replica != null) {
+                    Member.Role role = host.id() == location.leaderHost() ? Member.Role.LEADER : Member.Role.VOTER;
+                    members.add(new Member(replica.memberId(), host.address(), role));
+                }
+            }
+            return members;
+        }
+
+        Member on(long host) {
+            return members().stream()
+                    .filter(member -> CatalogueReplicaRecord.hostOf(member.id()) == host)
+                    .findFirst()
+                    .orElseThrow(() -> failure(MemberIds.nameOf(host) + " has no replica of \"" + row().name()
+                            + "\"; the hosts that have one are "
+                            + members().stream()
+                                    .map(member -> CatalogueReplicaRecord.hostOf(member.id()))
+                                    .toList()));
+        }
+    }
+
+    private final MemberAdminClient calls;
+    private final GroupRouteCache groups;
+    private final Caller caller;
+
+    public HostedGroupAdminClient(MemberAdminClient calls, GroupRouteCache groups, Caller caller) {
+        this.calls = calls;
+        this.groups = groups;
+        this.caller = caller;
+    }
+
+    public CompletableFuture<Long> snapshot(String name, long host) {
+        return run(
+                name,
+                MemberAdminClient.SNAPSHOT_TIMEOUT,
+                group -> calls.snapshotOfReplica(group.row().clusterId(), group.on(host))
+                        .exceptionally(error -> {
+                            throw failure(
+                                    RpcCalls.isOtherCluster(error)
+                                            ? "the replica of \"" + name + "\" on " + MemberIds.nameOf(host)
+                                                    + " does not run"
+                                            : RpcCalls.text(error));
+                        }));
+    }
+
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> restart(String name, long host) {
+        byte[] request = ReceiverIdCheck.append(new ByteWriter().text(name), host);
+        return run(
+                name,
+                MemberAdminClient.SNAPSHOT_TIMEOUT,
+                group -> calls.callWhileAlive(
+                                group.hosts.clusterId(), group.on(host).address(), CallKind.RESTART_REPLICA, request)
+                        .handle((reply, error) -> {
+                            if (error == null) {
+                                return null;
+                            }
+                            throw failure(
+                                    RpcCalls.isUnknownKind(CallKind.RESTART_REPLICA, RpcCalls.text(error))
+                                            ? MemberIds.nameOf(host)
+                                                    + " runs an older version of Coracle: restart its process instead"
+                                            : RpcCalls.text(error));
+                        }));
+    }
+
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> transferLeadership(String name, long host) {
+        long deadlineNanos = innerDeadline(calls.timeout());
+        return run(name, calls.timeout(), group -> {
+            PendingRequestTracker requests = groups.forOperator(group.row());
+            CompletableFuture<VoidResult> done = new CompletableFuture<>();
+            new RetryingRequest<>(
+                            requests.route(),
+                            new TransferLeadershipTask(group.on(host).id()),
+                            deadlineNanos,
+                            ReplyCallbacks.of(
+                                    done::complete,
+                                    failure -> done.completeExceptionally(requests.exception(new Failure(
+                                            failure.kind(),
+                                            failure.leader(),
+                                            group.row().namingHosts(failure.text()))))))
+                    .begin();
+            return done.thenApply(any -> null);
+        });
+    }
+
+    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    public CompletableFuture<@Nullable Void> repair(String name, long host) {
+        byte[] request = ReceiverIdCheck.append(new PlacementClient(calls).timed(new ByteWriter().text(name)), host);
+        return run(name, calls.timeout(), group -> {
+            String address = group.on(host).address();
+            return PlacementClient.explained(
+                            CallKind.REPAIR_REPLICA,
+                            address,
+                            calls.call(
+                                    group.hosts.clusterId(),
+                                    address,
+                                    CallKind.REPAIR_REPLICA,
+                                    request,
+                                    calls.timeout()))
+                    .thenApply(reply -> null);
+        });
+    }
+
+    public CompletableFuture<Verification> verify(String name, Duration timeout) {
+        if (timeout.compareTo(Duration.ZERO) <= 0) {
+            throw new IllegalArgumentException("timeout: " + timeout + " must be greater than 0");
+        }
+        Duration limit = Collections.min(List.of(timeout, PendingRequestTracker.MAX_TIMEOUT));
+        long deadlineNanos = innerDeadline(limit);
+        return run(name, limit, group -> {
+            PendingRequestTracker requests = groups.forOperator(group.row());
+            CompletableFuture<Verification> result = new CompletableFuture<>();
+            new ClusterStateVerifier(requests, caller, null, group.row().clusterId(), deadlineNanos)
+                    .run(group.members(), completing(result, requests));
+            return result.thenApply(found -> byHosts(found, group.row()));
+        });
+    }
+
+    public EffectsControl effects(String name) {
+        return new EffectAdminClient(
+                new EffectAdminClient.Sender() {
+                    @Override
+                    public <A, T extends @Nullable Object> CompletableFuture<T> send(
+                            LeaderTask<A> task, Function<A, T> result) {
+                        long deadlineNanos = innerDeadline(calls.timeout());
+                        return run(name, calls.timeout(), group -> {
+                            PendingRequestTracker requests = groups.forOperator(group.row());
+                            CompletableFuture<A> answer = new CompletableFuture<>();
+                            new RetryingRequest<>(
+                                            requests.route(),
+                                            task,
+                                            deadlineNanos,
+                                            EffectAdminClient.explaining(task, completing(answer, requests)))
+                                    .begin();
+                            return answer.thenApply(result);
+                        });
+                    }
+                },
+                null);
+    }
+
+    /**
+     * Returns a deadline slightly before the request's timeout, so that a step can fail with a specific error before
+     * the whole request times out.
+     */
+    private long innerDeadline(Duration limit) {
+        return groups.nanoTime() + RetryingRequest.forwardedTimeout(limit.toNanos());
+    }
+
+    private static <T> Reply<T> completing(CompletableFuture<T> future, PendingRequestTracker requests) {
+        return ReplyCallbacks.of(
+                future::complete, failure -> future.completeExceptionally(requests.exception(failure)));
+    }
+
+    private static Verification byHosts(Verification found, CatalogueGroupRecord row) {
+        Map<Long, String> digests = MemberIds.byId();
+        found.digests().forEach((member, digest) -> digests.put(CatalogueReplicaRecord.hostOf(member), digest));
+        List<String> problems = found.problems().stream().map(row::namingHosts).toList();
+        return new Verification(
+                found.index(),
+                digests,
+                found.differing().stream().map(CatalogueReplicaRecord::hostOf).toList(),
+                found.pinningChecked(),
+                problems);
+    }
+
+    private <T> CompletableFuture<T> run(String name, Duration limit, Function<Located, CompletableFuture<T>> step) {
+        byte[] request = GroupLocations.request(List.of(name));
+        return calls.run(
+                limit,
+                () -> calls.find()
+                        .thenCompose(hosts -> calls.callHost(
+                                        hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
+                                .thenApply(RpcCalls.decoding(hosts.address(), GroupLocations::decode))
+                                .handle((reply, error) -> {
+                                    if (error != null) {
+                                        throw new CompletionException(MemberAdminClient.asIoException(error));
+                                    }
+                                    if (reply.found().isEmpty()) {
+                                        throw failure(
+                                                reply.complete()
+                                                        ? "there is no group \"" + name
+                                                                + "\"; the name of a shard ends with its number, as in carts/0"
+                                                        : hosts.address() + " knows no group \"" + name
+                                                                + "\", and reaches no leader of the hosts, or they have not recorded it yet");
+                                    }
+                                    return new Located(hosts, reply.found().get(0));
+                                }))
+                        .thenCompose(step));
+    }
+
+    private static CompletionException failure(String text) {
+        return new CompletionException(new IOException(CatalogueReplicaRecord.namingHosts(text)));
+    }
+}

@@ -1,0 +1,548 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.HostStatus;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.RaftException;
+import dev.coracle.StopCheck;
+import dev.coracle.Verification;
+import dev.coracle.World;
+import dev.coracle.internal.backup.LastBackupTracker;
+import dev.coracle.internal.backup.SnapshotDownloadStream;
+import dev.coracle.internal.base.AddressValidator;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestSubmitterContext;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.StaggeredFailoverCaller;
+import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.SafeStopEvaluator;
+import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.verify.ClusterStateVerifier;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends those requests of a {@code ClusterClient} that go to specific members instead of the leader. Each request fails
+ * at its deadline, or when the client is closed.
+ */
+public final class MemberAdminClient {
+    static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private static final int MAX_PENDING = 1024;
+
+    /** How long a backup waits for the first configured address before using another member as its source. */
+    private static final long FIRST_ADDRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
+
+    /**
+     * The response to a snapshot request. A member of an older version takes the snapshot without first catching up
+     * with the leader.
+     */
+    private record SnapshotReply(long index, boolean byOlderMember) {
+        static SnapshotReply decode(byte[] reply) throws MalformedException {
+            return new SnapshotReply(new ByteReader(reply).int64("index"), reply.length == Long.BYTES);
+        }
+    }
+
+    private final ClientClusterBinding cluster;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final RequestSubmitterContext origin;
+    private final Duration timeout;
+    private final AtomicLong numbers = new AtomicLong();
+
+    /**
+     * The pending requests, by request number. The thread that removes a request from this map must complete it.
+     * Timeout tasks refer to a request only by its number, so that they do not keep a completed request's result in
+     * memory.
+     */
+    private final ConcurrentSkipListMap<Long, RequestPromise<?>> pending = new ConcurrentSkipListMap<>();
+
+    private volatile boolean closed;
+
+    public MemberAdminClient(
+            ClientClusterBinding cluster, Caller caller, World.Worker worker, RequestSubmitterContext origin, Duration timeout) {
+        this.cluster = cluster;
+        this.caller = caller;
+        this.worker = worker;
+        this.origin = origin;
+        this.timeout = timeout.compareTo(SNAPSHOT_TIMEOUT) > 0 ? SNAPSHOT_TIMEOUT : timeout;
+    }
+
+    public CompletableFuture<List<Member>> members() {
+        return run(timeout, () -> find().thenApply(found -> found.list().members()));
+    }
+
+    public CompletableFuture<List<MemberReport>> status() {
+        return run(timeout, () -> find().thenCompose(this::reports));
+    }
+
+    /**
+     * Checks whether a member can be stopped safely, based on the status of all members and, for hosts, of all their
+     * groups.
+     */
+    public CompletableFuture<StopCheck> canStop(long id) {
+        return run(
+                timeout,
+                () -> find().thenCompose(found -> reports(found)
+                        .thenCompose(reports -> found.list().kind().equals(ClusterKindMatcher.HOST)
+                                ? SafeStopEvaluator.ofHost(
+                                        id,
+                                        reports,
+                                        host -> HostStatusCall.ask(
+                                                caller,
+                                                found.clusterId(),
+                                                host.id(),
+                                                host.address(),
+                                                timeout.dividedBy(3)))
+                                : CompletableFuture.completedFuture(SafeStopEvaluator.ofMember(id, reports)))));
+    }
+
+    /**
+     * Checks that this client has the administrator role by requesting one member's status, which every version gives
+     * only to administrators.
+     */
+    public CompletableFuture<Boolean> checkAdministrator() {
+        return run(
+                timeout,
+                () -> find().thenCompose(found ->
+                                call(found.clusterId(), found.address(), CallKind.STATUS, new byte[0], timeout))
+                        .thenApply(status -> true)
+                        .exceptionallyCompose(error -> CompletableFuture.failedFuture(roleFailure(error))));
+    }
+
+    private static Throwable roleFailure(Throwable error) {
+        return RpcCalls.is(CallException.Kind.REFUSED, error)
+                ? new RaftException(
+                        RaftException.Kind.REFUSED,
+                        RaftException.Certainty.NOT_DONE,
+                        null,
+                        "a member has refused to confirm the role coracle:administrator: " + RpcCalls.text(error),
+                        RpcCalls.cause(error))
+                : error;
+    }
+
+    private CompletableFuture<List<MemberReport>> reports(MembersReply found) {
+        // Use a shorter timeout, so that an unresponsive member is reported as such before the whole request times out.
+        Duration statusTimeout = Collections.min(List.of(StatusCall.TIMEOUT, timeout.dividedBy(2)));
+        List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
+                .map(member -> StatusCall.ask(caller, found.clusterId(), member, statusTimeout))
+                .toList();
+        return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
+                .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Requests the status of one host and its groups, preferably from a host that knows a leader. */
+    public CompletableFuture<HostStatus> hostStatus() {
+        return run(timeout, () -> find().thenCompose(found -> askHost(found.clusterId(), found.address())));
+    }
+
+    public CompletableFuture<HostStatus> hostStatus(String address) {
+        AddressValidator.require("address", address, 1);
+        return run(timeout, () -> find().thenCompose(found -> askHost(found.clusterId(), address)));
+    }
+
+    CompletableFuture<HostStatus> askHost(long clusterId, String address) {
+        return callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
+                .thenApply(RpcCalls.decoding(address, HostStatusCall::decode))
+                .thenApply(HostStatusCall.Content::status)
+                .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
+    }
+
+    /**
+     * Balances the groups' leaders across the hosts. The request goes to the root group's leader, because that host is
+     * a voter and therefore has a replica of each group that runs on every host.
+     */
+    public CompletableFuture<Integer> balanceLeaders() {
+        byte[] request = ByteWriter.bytesOf(RetryingRequest.forwardedTimeout(timeout.toNanos()));
+        return run(
+                timeout,
+                () -> find().thenCompose(found -> {
+                    String address = found.knowsLeader() ? found.list().leaderAddress() : found.address();
+                    return callHost(found.clusterId(), address, CallKind.BALANCE_LEADERS, request)
+                            .thenApply(RpcCalls.decoding(address, reply -> new ByteReader(reply).int32("moved")))
+                            .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
+                }));
+    }
+
+    static IOException asIoException(Throwable error) {
+        return RpcCalls.cause(error) instanceof IOException io
+                ? io
+                : new IOException(RpcCalls.text(error), RpcCalls.cause(error));
+    }
+
+    public CompletableFuture<Verification> verify(PendingRequestTracker requests, Duration limit) {
+        long nowNanos = requests.route().nanoTime();
+        long limitNanos = requests.deadline(limit) - nowNanos;
+        // Use an earlier deadline, so that slow members are reported as such before the whole request times out.
+        long deadlineNanos = nowNanos + RetryingRequest.forwardedTimeout(limitNanos);
+        return run(
+                Duration.ofNanos(limitNanos),
+                () -> find().thenCompose(found -> {
+                    CompletableFuture<Verification> result = new CompletableFuture<>();
+                    Reply<Verification> reply = ReplyCallbacks.of(
+                            result::complete, failure -> result.completeExceptionally(requests.exception(failure)));
+                    new ClusterStateVerifier(requests, caller, null, found.clusterId(), deadlineNanos)
+                            .run(found.list().members(), reply);
+                    return result;
+                }));
+    }
+
+    public CompletableFuture<Long> snapshot(Member member) {
+        String address = member.address();
+        AddressValidator.require("address", address, 1);
+        return run(
+                SNAPSHOT_TIMEOUT,
+                () -> find()
+                        // Continue without the member list, because a cluster that uses the raft-rs protocol refuses to
+                        // list its members but can still take snapshots.
+                        .exceptionallyCompose(error -> cluster.acceptsAnyClusterAt(address)
+                                        && failedWith(CallException.Kind.REFUSED, error)
+                                ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
+                                : CompletableFuture.failedFuture(error))
+                        .thenCompose(found -> {
+                            // Require the receiver to have the member's ID only if the cluster lists that ID at this
+                            // address. Otherwise the application has probably built the Member from an address alone,
+                            // and means whichever member listens there.
+                            boolean listed = found.list().members().stream()
+                                    .anyMatch(other -> other.id() == member.id()
+                                            && other.address().equals(address));
+                            long id = listed ? member.id() : RawNode.NONE;
+                            return takeSnapshot(found.clusterId(), id, address)
+                                    .thenCompose(taken -> taken.byOlderMember
+                                            ? coverCommitted(found, id, address, taken)
+                                            : CompletableFuture.completedFuture(taken));
+                        })
+                        .thenApply(SnapshotReply::index));
+    }
+
+    /** Makes a hosted replica take a snapshot. The future completes with the snapshot's index. */
+    CompletableFuture<Long> snapshotOfReplica(long clusterId, Member member) {
+        return takeSnapshot(clusterId, member.id(), member.address()).thenApply(SnapshotReply::index);
+    }
+
+    private CompletableFuture<SnapshotReply> takeSnapshot(long clusterId, long id, String address) {
+        byte[] request = ReceiverIdCheck.append(new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()), id);
+        return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
+                .thenApply(RpcCalls.decoding(address, SnapshotReply::decode));
+    }
+
+    /**
+     * Takes further snapshots on a member of an older version if necessary, so that its snapshot covers the highest
+     * commit index that any member reports.
+     */
+    private CompletableFuture<SnapshotReply> coverCommitted(
+            MembersReply found, long id, String address, SnapshotReply first) {
+        long clusterId = found.clusterId();
+        return reports(found).thenCompose(reports -> {
+            long commit = reports.stream().mapToLong(MemberReport::commit).max().orElse(0);
+            if (first.index >= commit) {
+                return CompletableFuture.completedFuture(first);
+            }
+            byte[] request =
+                    RpcCalls.awaitAppliedRequest(id, commit, RetryingRequest.forwardedTimeout(timeout.toNanos()));
+            return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
+                    .thenCompose(applied -> takeSnapshot(clusterId, id, address))
+                    // If the snapshot's index is still too low, the member had started that snapshot before this
+                    // request. Request one more, which is certain to be new.
+                    .thenCompose(taken -> taken.index >= commit
+                            ? CompletableFuture.completedFuture(taken)
+                            : takeSnapshot(clusterId, id, address));
+        });
+    }
+
+    /**
+     * Runs an operation that needs a snapshot on one member, and falls back to further members. The next member is
+     * tried if the current one fails or exceeds the request timeout, for example because its disk hangs.
+     *
+     * <p>Taking the snapshot may itself crash or hang a member. To avoid bringing down the whole cluster, the next
+     * member is tried only if the state machines of all members tried so far still respond.
+     */
+    <T> CompletableFuture<T> atAnyMember(Function<MembersReply, CompletableFuture<T>> work) {
+        return run(
+                SNAPSHOT_TIMEOUT,
+                () -> find().thenCompose(found -> preferFirstAddress(found)
+                                .thenCombine(requireNoHangingPin(found), (first, any) -> first))
+                        .thenCompose(found -> {
+                            List<String> order = cluster.addresses();
+                            order.sort(Comparator.comparing(cluster::hasPendingCall));
+                            order.remove(found.address());
+                            order.add(0, found.address());
+                            List<MembersReply> asked = new CopyOnWriteArrayList<>();
+                            return StaggeredFailoverCaller.first(
+                                    worker,
+                                    order,
+                                    timeout.toNanos(),
+                                    address -> cluster.ask(address)
+                                            // Probe the member's state machine first. If it is already stuck, this
+                                            // operation must not be blamed for that later.
+                                            .thenCompose(member -> probeStateMachine(member)
+                                                    .thenCompose(responds -> requireUnharmed(asked))
+                                                    .thenCompose(unharmed -> {
+                                                        asked.add(member);
+                                                        return work.apply(member);
+                                                    })));
+                        }));
+    }
+
+    private CompletableFuture<MembersReply> requireNoHangingPin(MembersReply found) {
+        return new HungSnapshotCaptureDetector(caller, found.clusterId(), worker::schedule, timeout.toNanos() / 2)
+                .find(found.list().members())
+                .thenComposeAsync(
+                        hanging -> hanging.isPresent()
+                                ? CompletableFuture.failedFuture(
+                                        new IOException(HungSnapshotCaptureDetector.describe(hanging.get())))
+                                : CompletableFuture.completedFuture(found),
+                        worker::execute);
+    }
+
+    private CompletableFuture<Void> requireUnharmed(List<MembersReply> asked) {
+        return CompletableFuture.allOf(asked.stream()
+                .map(member -> probeStateMachine(member).exceptionally(error -> {
+                    String text =
+                            member.address() + " has stopped, or its state machine hangs, since it was asked for a"
+                                    + " snapshot. No other member is asked, because that may do the same to it. See that"
+                                    + " member's log; if the snapshot was not the cause, try again";
+                    LOG.warn("{}", text);
+                    throw new CompletionException(new IOException(text, RpcCalls.cause(error)));
+                }))
+                .toArray(CompletableFuture[]::new));
+    }
+
+    /**
+     * Checks that a member is running and that its state machine is not stuck. An overloaded member passes the check.
+     */
+    private CompletableFuture<byte[]> probeStateMachine(MembersReply member) {
+        Duration limit = timeout.dividedBy(2);
+        byte[] request =
+                RpcCalls.awaitAppliedRequest(RawNode.NONE, 0, RetryingRequest.forwardedTimeout(limit.toNanos()));
+        return call(member.clusterId(), member.address(), CallKind.AWAIT_APPLIED, request, limit)
+                .exceptionallyCompose(error -> RpcCalls.is(CallException.Kind.OVERLOADED, error)
+                        ? CompletableFuture.completedFuture(new byte[0])
+                        : CompletableFuture.failedFuture(error));
+    }
+
+    /**
+     * Selects the member at the first configured address as the source of a backup, unless that member is slow or knows
+     * no leader. The choice should be predictable, because a member that is restored from the backup takes the ID of
+     * the source member.
+     */
+    private CompletableFuture<MembersReply> preferFirstAddress(MembersReply found) {
+        return StaggeredFailoverCaller.first(
+                worker,
+                List.of(cluster.addresses().get(0), found.address()),
+                FIRST_ADDRESS_NANOS,
+                address -> address.equals(found.address())
+                        ? CompletableFuture.completedFuture(found)
+                        : cluster.ask(address).thenApply(first -> first.knowsLeader() ? first : found));
+    }
+
+    /**
+     * Flushes a completed backup and reports its completion to one member, which informs the others. Blocks the calling
+     * thread.
+     */
+    void recordBackup(String source, OutputStream out) throws IOException {
+        if (!LastBackupTracker.flush(out)) {
+            return;
+        }
+        try {
+            SnapshotDownloadStream.await(run(
+                    timeout,
+                    () -> StaggeredFailoverCaller.first(
+                            worker,
+                            Stream.concat(Stream.of(source), cluster.addresses().stream())
+                                    .distinct()
+                                    .toList(),
+                            timeout.toNanos() / 3,
+                            address -> call(
+                                    cluster.id(),
+                                    address,
+                                    CallKind.LAST_BACKUP,
+                                    LastBackupTracker.completion(),
+                                    timeout))));
+        } catch (IOException e) {
+            // Only log the failure. The backup is valid anyway, and the failure is expected if the members run an older
+            // version that does not record backup times.
+            LOG.debug("no member has recorded the time of the backup: {}", e.getMessage());
+        }
+    }
+
+    Duration timeout() {
+        return timeout;
+    }
+
+    /** Requests the member list from an address. The future fails unless a member of this client's cluster responds. */
+    CompletableFuture<MembersReply> ask(String address) {
+        return run(timeout, () -> cluster.ask(address));
+    }
+
+    /**
+     * Finds any member of the cluster. A search that times out is retried once, so that one lost or slow response does
+     * not fail the request.
+     *
+     * <p>If the client has never reached the cluster, the search is retried only if the request has enough time for
+     * both searches. Otherwise the request would end with a generic timeout instead of the search's error, which names
+     * the unreachable addresses.
+     */
+    CompletableFuture<MembersReply> find() {
+        boolean hasTime = timeout.compareTo(ClientClusterBinding.FIRST_CALL_TIMEOUT.multipliedBy(3)) >= 0;
+        return search().exceptionallyCompose(
+                        error -> (cluster.id() != 0 || hasTime) && failedWith(CallException.Kind.DEADLINE, error)
+                                ? search()
+                                : CompletableFuture.failedFuture(error));
+    }
+
+    /** Returns whether any call of a failed search failed with the given kind of error. */
+    private static boolean failedWith(CallException.Kind kind, Throwable error) {
+        return RpcCalls.cause(error) instanceof ClientLeaderSearch.NoReplyException search && search.includes(kind);
+    }
+
+    private CompletableFuture<MembersReply> search() {
+        return ClientLeaderSearch.begin(cluster, worker, ClientLeaderSearch.Goal.MEMBER, List.of())
+                .result();
+    }
+
+    CompletableFuture<byte[]> call(long clusterId, String address, CallKind kind, byte[] request, Duration limit) {
+        return RpcCalls.send(caller, clusterId, address, kind, request, limit);
+    }
+
+    /**
+     * Sends a call that only hosts support. A standalone member of an older release accepts the client but cannot read
+     * the call, and that error is replaced with an explanation.
+     */
+    CompletableFuture<byte[]> callHost(long clusterId, String address, CallKind kind, byte[] request) {
+        return call(clusterId, address, kind, request, timeout)
+                .exceptionallyCompose(error -> CompletableFuture.failedFuture(
+                        RpcCalls.isUnknownKind(kind, RpcCalls.text(error))
+                                ? new IOException(
+                                        address
+                                                + ": a single member listens there, not a RaftHost. Use a ClusterClient",
+                                        RpcCalls.cause(error))
+                                : error));
+    }
+
+    /** Sends a call that may take as long as a snapshot, but fails early if the member stops responding to pings. */
+    CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, CallKind kind, byte[] request) {
+        CompletableFuture<byte[]> call = call(clusterId, address, kind, request, SNAPSHOT_TIMEOUT);
+        CompletableFuture<byte[]> result = call.copy();
+        var unused = result.whenComplete((reply, error) -> call.cancel(false));
+        watch(clusterId, address, result);
+        return result;
+    }
+
+    private void watch(long clusterId, String address, CompletableFuture<byte[]> result) {
+        worker.schedule(
+                () -> {
+                    if (result.isDone()) {
+                        return;
+                    }
+                    var unused = RpcCalls.members(caller, clusterId, address, timeout)
+                            .whenComplete((list, error) -> {
+                                if (error != null
+                                        && (RpcCalls.is(CallException.Kind.DEADLINE, error)
+                                                || RpcCalls.is(CallException.Kind.UNREACHABLE, error)
+                                                || RpcCalls.isOtherCluster(error))) {
+                                    result.completeExceptionally(error);
+                                } else {
+                                    watch(clusterId, address, result);
+                                }
+                            });
+                },
+                TimeUnit.SECONDS.toNanos(1));
+    }
+
+    /** Returns a future that completes after the given delay. */
+    CompletableFuture<VoidResult> pause(long nanos) {
+        return run(timeout.plusNanos(nanos), () -> {
+            CompletableFuture<VoidResult> over = new CompletableFuture<>();
+            worker.schedule(() -> over.complete(VoidResult.DONE), nanos);
+            return over;
+        });
+    }
+
+    /**
+     * Fails a request when its time limit expires. Instead of one timer for the whole limit, this method uses a series
+     * of timers whose delays double. Timers are not canceled, so a single long timer would stay in memory for up to an
+     * hour after its request has completed.
+     */
+    private void expireAfter(long number, Duration limit, long passedNanos) {
+        long stepNanos = Math.min(limit.toNanos() - passedNanos, Math.max(timeout.toNanos(), passedNanos));
+        if (stepNanos <= 0) {
+            fail(number, new IOException("no answer in time, which is " + limit.toMillis() + " ms"));
+        } else if (pending.containsKey(number)) {
+            worker.schedule(() -> expireAfter(number, limit, passedNanos + stepNanos), stepNanos);
+        }
+    }
+
+    /**
+     * Starts a request on the worker thread with a time limit, and returns a future that is safe to hand to the
+     * application.
+     */
+    <T> CompletableFuture<T> run(Duration limit, Supplier<CompletableFuture<T>> request) {
+        RequestPromise<T> promise = origin.newPromise();
+        long number = numbers.incrementAndGet();
+        pending.put(number, promise);
+        if (closed) {
+            close();
+        } else if (pending.size() > MAX_PENDING) {
+            fail(number, new IOException("the client has " + MAX_PENDING + " open requests already: wait for them"));
+        } else {
+            expireAfter(number, limit, 0);
+            var unused = CompletableFuture.completedFuture(request)
+                    .thenComposeAsync(Supplier::get, worker::execute)
+                    .whenComplete((value, error) -> {
+                        if (error != null) {
+                            fail(number, RpcCalls.cause(error));
+                        } else if (pending.remove(number) != null) {
+                            promise.answer(value);
+                        }
+                    });
+        }
+        return promise;
+    }
+
+    private void fail(long number, Throwable error) {
+        RequestPromise<?> promise = pending.remove(number);
+        if (promise != null) {
+            promise.fail(error);
+        }
+    }
+
+    public void close() {
+        closed = true;
+        pending.keySet().forEach(number -> fail(number, new IOException("the client was closed")));
+    }
+}

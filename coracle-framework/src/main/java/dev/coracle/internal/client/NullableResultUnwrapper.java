@@ -1,0 +1,51 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.records.LenientResultDecoder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's result codec that removes the wrapping added by {@link Codec#nullable}, if the members report that they
+ * use it.
+ */
+public final class NullableResultUnwrapper<R extends @Nullable Object>
+        implements Codec.LenientForResults<R>, LenientResultDecoder.Delegating {
+    private final Codec<R> plain;
+    private final Codec<R> wrapped;
+    private final ClientClusterBinding cluster;
+
+    @SuppressWarnings("NullAway") // A result is null only if the state machine returned null.
+    private NullableResultUnwrapper(Codec<R> plain, ClientClusterBinding cluster) {
+        this.plain = plain;
+        this.wrapped = Codec.nullable(plain);
+        this.cluster = cluster;
+    }
+
+    /**
+     * Returns a codec that also decodes results that the members have wrapped with {@link Codec#nullable}. Only a
+     * {@code Codec.Plain} is adapted. Any other codec is returned unchanged, because it may remove the wrapping itself.
+     */
+    public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClientClusterBinding cluster) {
+        return results instanceof Codec.Plain ? new NullableResultUnwrapper<>(results, cluster) : results;
+    }
+
+    @Override
+    public byte[] encode(R value) {
+        return current().encode(value);
+    }
+
+    @Override
+    public R decode(byte[] bytes) {
+        return current().decode(bytes);
+    }
+
+    @Override
+    public R decodeResult(byte[] bytes) {
+        return LenientResultDecoder.decode(current(), bytes);
+    }
+
+    @Override
+    public Codec<R> current() {
+        return cluster.wrapsResults() ? wrapped : plain;
+    }
+}

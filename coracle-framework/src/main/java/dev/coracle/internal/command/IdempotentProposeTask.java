@@ -1,0 +1,41 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/** Replicates a command that has an idempotency key. */
+public final class IdempotentProposeTask<R extends @Nullable Object> extends CommandTask<R> {
+    /**
+     * Creates the task for an encoded command.
+     *
+     * @param data an encoded {@code EffectLogEntry.Keyed}, whose expiry time is set by the leader
+     */
+    public IdempotentProposeTask(byte[] data, CommandAppendPreconditions needed, Codec<R> results) {
+        super(data, needed, results);
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.PROPOSE_WITH_KEY;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true; // The idempotency key deduplicates retries.
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
+        local.propose(data, needed, deadlineNanos, ReplyCallbacks.onDone(reply, outcome -> complete(outcome, reply)));
+    }
+}

@@ -1,0 +1,167 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * The IDs of the most recent starts of the node in a data directory. Other members use these IDs to detect that a node
+ * runs from a copy of its directory, because a copy lacks the starts that happened after it was made. The upper 32 bits
+ * of a start ID are a counter with an arbitrary initial value, and the lower 32 bits are random.
+ *
+ * <p>The history is stored in the file {@code starts}, which is overwritten in place so that a start needs no free disk
+ * space. The file has three slots, each of which can hold the whole history. Writes alternate between the first two
+ * slots, which are the only ones that older versions know. Because a crash can corrupt the disk block that these two
+ * share, each synced write is repeated in the third slot, which is in the next block.
+ *
+ * @param generation the number of writes so far. The slot with the highest generation is the current one
+ * @param admitted the number of IDs up to and including the last start that another member is known to have accepted
+ * @param ids the start IDs, oldest first, and at most {@value #MAX_STARTS}
+ */
+public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
+    static final String NAME = "starts";
+
+    static final int MAX_STARTS = 32;
+
+    /**
+     * The maximum number of starts in the history that no other member is known to have seen. Without this limit, a
+     * member in a crash loop would fill the history with such starts, and evict the last start that the other members
+     * remember.
+     */
+    private static final int MAX_UNKNOWN = 8;
+
+    /**
+     * The maximum number of starts by which an ID may precede the oldest recorded start and still be regarded as
+     * evicted from this history, rather than foreign to it. The limit is small relative to the counter's range, because
+     * older versions generate entirely random IDs, which should rarely fall within it.
+     */
+    private static final int MAX_EVICTED_AGE = 1 << 20;
+
+    private static final long COUNT_UNIT = 1L << Integer.SIZE;
+    private static final int SPARE_POSITION = 4_096;
+    private static final int SLOT_BYTES = 512;
+    private static final int CHECKSUM_BYTES = Integer.BYTES;
+    private static final NodeStartHistory EMPTY = new NodeStartHistory(0, 0, List.of());
+
+    /** Reads a directory's history; empty if the file is missing or has no intact slot. */
+    static NodeStartHistory read(Disk disk, Path directory) throws IOException {
+        Path path = directory.resolve(NAME);
+        if (!disk.exists(path)) {
+            return EMPTY;
+        }
+        NodeStartHistory newest = EMPTY;
+        try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
+            for (int position : new int[] {0, SLOT_BYTES, SPARE_POSITION}) {
+                NodeStartHistory found = readSlot(file, position);
+                newest = found.generation > newest.generation ? found : newest;
+            }
+        }
+        return newest;
+    }
+
+    /**
+     * Returns whether an older version appears to have written the start history last. The evidence is that the file's
+     * third slot is out of date, because older versions do not write that slot. A crash during a write can also cause a
+     * result of true.
+     */
+    static boolean wasLastWrittenByOlderVersion(Disk disk, Path directory) throws IOException {
+        long newest = read(disk, directory).generation;
+        if (newest == 0) {
+            return false;
+        }
+        try (DiskFile file = disk.open(directory.resolve(NAME), Disk.Mode.READ)) {
+            return readSlot(file, SPARE_POSITION).generation < newest;
+        }
+    }
+
+    private static NodeStartHistory readSlot(DiskFile file, int position) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES);
+        return file.read(bytes, position) == SLOT_BYTES ? decode(bytes.flip()) : EMPTY;
+    }
+
+    /** Durably writes this history to a directory. */
+    void write(Disk disk, Path directory) throws IOException {
+        Path path = directory.resolve(NAME);
+        boolean exists = disk.exists(path);
+        try (DiskFile file = disk.open(path, exists ? Disk.Mode.WRITE : Disk.Mode.CREATE_NEW)) {
+            file.write(encode(), generation % 2 * SLOT_BYTES);
+            file.sync();
+            file.write(encode(), SPARE_POSITION);
+            file.sync();
+        }
+        if (!exists) {
+            disk.syncDirectory(directory);
+        }
+    }
+
+    /** Returns the ID for the next start. */
+    long nextId(long random) {
+        return ids.isEmpty()
+                ? random
+                : ((ids.get(ids.size() - 1) + COUNT_UNIT) & -COUNT_UNIT) | (random & (COUNT_UNIT - 1));
+    }
+
+    /**
+     * Returns whether the given start may be part of the history {@code ids}. That is the case if the start is in the
+     * list, or is old enough to have been evicted from it.
+     */
+    public static boolean mayInclude(List<Long> ids, long start) {
+        int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);
+        return ids.contains(start) || (ids.size() == MAX_STARTS && age > 0 && age <= MAX_EVICTED_AGE);
+    }
+
+    /** Returns a copy with one more start. */
+    NodeStartHistory with(long start) {
+        List<Long> updated = new ArrayList<>(ids);
+        updated.add(start);
+        int known = admitted;
+        if (updated.size() > MAX_STARTS) {
+            boolean manyUnknown = updated.size() - known > MAX_UNKNOWN;
+            // Do not evict the oldest of the unconfirmed starts, because another member may have seen one of them just
+            // before this node crashed.
+            updated.remove(manyUnknown ? known + MAX_UNKNOWN / 2 : 0);
+            known -= manyUnknown ? 0 : 1;
+        }
+        return new NodeStartHistory(generation + 1, known, List.copyOf(updated));
+    }
+
+    /** Returns a copy that records that another member has accepted the latest start. */
+    NodeStartHistory withAdmitted() {
+        return new NodeStartHistory(generation + 1, ids.size(), ids);
+    }
+
+    private ByteBuffer encode() {
+        ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES);
+        bytes.putInt(0).putLong(generation).putInt(admitted).putInt(ids.size());
+        ids.forEach(bytes::putLong);
+        return bytes.putInt(0, checksum(bytes)).clear();
+    }
+
+    private static NodeStartHistory decode(ByteBuffer bytes) {
+        if (bytes.getInt() != checksum(bytes)) {
+            return EMPTY;
+        }
+        long generation = bytes.getLong();
+        int admitted = bytes.getInt();
+        int count = bytes.getInt();
+        if (admitted < 0 || admitted > count || count > MAX_STARTS) {
+            return EMPTY;
+        }
+        List<Long> ids = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            ids.add(bytes.getLong());
+        }
+        return new NodeStartHistory(generation, admitted, List.copyOf(ids));
+    }
+
+    private static int checksum(ByteBuffer bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes.slice(CHECKSUM_BYTES, SLOT_BYTES - CHECKSUM_BYTES));
+        return (int) checksum.getValue();
+    }
+}

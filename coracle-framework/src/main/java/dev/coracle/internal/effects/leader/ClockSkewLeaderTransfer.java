@@ -1,0 +1,57 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderTaskContext;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Transfers leadership while this member's clock disagrees with the majority's. If no other member takes over, this
+ * member remains the leader. Confined to the timer thread.
+ */
+public final class ClockSkewLeaderTransfer {
+    /**
+     * The maximum backoff between transfer attempts, in election timeouts. The backoff doubles because each attempt
+     * interrupts the group's commands.
+     */
+    private static final int MAX_PAUSE = 64;
+
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final MemberLogger log;
+
+    /**
+     * The number of election timeouts for which this member has led with a clock that disagrees with the majority's.
+     */
+    private long timeouts;
+
+    private int tries;
+
+    public ClockSkewLeaderTransfer(Supplier<@Nullable LeaderTaskContext> context, MemberLogger log) {
+        this.context = context;
+        this.log = log;
+    }
+
+    /**
+     * Tries to transfer the leadership if this member's clock disagrees with the majority's. Called once per election
+     * timeout. The first call that sees a disagreement does nothing, because the clocks of all members may be in the
+     * middle of being adjusted.
+     */
+    void advance(ClockComparison vote) {
+        LeaderTaskContext local = context.get();
+        if (local == null
+                || vote.successors().isEmpty()
+                || local.node().view().leader() != local.node().id()) {
+            timeouts = 0;
+        } else if (++timeouts > 1 && (Long.bitCount(timeouts) == 1 || timeouts % MAX_PAUSE == 0)) {
+            log.delay(MemberIds.nameOf(local.node().id()) + " offers leadership to another voter: its clock is "
+                    + ClockSkewMonitor.describe(-vote.correctionMillis()) + " the majority's");
+            long successor = vote.successors()
+                    .get(Math.floorMod(tries++, vote.successors().size()));
+            local.node()
+                    .transferLeadership(
+                            successor, local.clock().nanoTime() + 2 * local.electionNanos(), ReplyCallbacks.ignored());
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes digests (hashes) of the effects that commands have produced to the log, so that members can verify that they
+ * computed the same events, messages and timers. One digest entry is in flight at a time. Confined to the leader's
+ * worker.
+ */
+public final class EffectDigestProposer {
+    /**
+     * How long to collect commands that produced no effects before logging one digest for all of them. The delay is
+     * harmless, because no event, message or timer is waiting for that digest.
+     */
+    private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /**
+     * How long a {@code DecidingStateMachine}'s group collects commands that produced no effects before logging one
+     * digest for all of them. The delay is long because each command of such a group is already a batch, so that with a
+     * short delay every second entry would be a digest.
+     */
+    private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    /**
+     * The minimum interval between digest entries in a busy group that runs a {@code DecidingStateMachine}. Events and
+     * messages wait for their digest, so they are delayed by up to this time.
+     */
+    private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final EffectState state;
+    private final boolean logsOutcomes;
+    private final int applicationVersion;
+    private final EffectProposer proposals;
+    private final EffectProcessingThread worker;
+    private boolean proposing;
+    private boolean collecting;
+    private boolean collected;
+
+    public EffectDigestProposer(
+            EffectState state,
+            boolean logsOutcomes,
+            int applicationVersion,
+            EffectProposer proposals,
+            EffectProcessingThread worker) {
+        this.state = state;
+        this.logsOutcomes = logsOutcomes;
+        this.applicationVersion = applicationVersion;
+        this.proposals = proposals;
+        this.worker = worker;
+    }
+
+    /**
+     * Logs the next digest, if one is due.
+     *
+     * @param again requests another call of this method
+     */
+    void advance(Runnable again) {
+        EffectLogEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);
+        if (next == null) {
+            return;
+        }
+        if (next.digest() != 0 || collected) {
+            proposing = true;
+            collected = false;
+            Runnable end = () -> {
+                proposing = false;
+                again.run();
+            };
+            proposals.propose(
+                    next,
+                    worker.<@Nullable Object>reply(
+                            applied -> restIfBusy(end),
+                            failure -> worker.schedule(end, proposals.timing().tickNanos())));
+        } else if (!collecting) {
+            collecting = true;
+            worker.schedule(
+                    () -> {
+                        collecting = false;
+                        collected = true;
+                        again.run();
+                    },
+                    logsOutcomes ? COLLECT_OUTCOMES_NANOS : COLLECT_NANOS);
+        }
+    }
+
+    private void restIfBusy(Runnable then) {
+        EffectLogEntry.Digest next = logsOutcomes ? state.nextDigest(applicationVersion) : null;
+        if (next != null && next.digest() != 0) {
+            worker.schedule(then, REST_NANOS);
+        } else {
+            then.run();
+        }
+    }
+}

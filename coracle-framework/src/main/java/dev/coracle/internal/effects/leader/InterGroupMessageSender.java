@@ -1,0 +1,91 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+
+/** Delivers messages to the leaders of other groups. */
+public final class InterGroupMessageSender implements OutboxBatchSender {
+    static final String HELD =
+            "this group is a copy, and holds its events, timers and messages. `cluster effects --release` lets them go, and so repeats what the original has done";
+
+    private final MessageRecipientSynchronizer addresses;
+    private final EffectProposer proposals;
+    private final CommandVersionGate gate;
+    private final EffectMemoryLimits limits;
+    private final MessageGapTracker gaps;
+
+    public InterGroupMessageSender(
+            MessageRecipientSynchronizer addresses,
+            MessageGapTracker gaps,
+            EffectProposer proposals,
+            CommandVersionGate gate,
+            EffectMemoryLimits limits) {
+        this.addresses = addresses;
+        this.proposals = proposals;
+        this.gate = gate;
+        this.gaps = gaps;
+        this.limits = limits;
+    }
+
+    @Override
+    public void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
+        MessageRecipientSynchronizer.Target target = addresses.targetOf(batch.address());
+        if (batch.origin().isHeldCopy()) {
+            reply.failed(ReplyCallbacks.refused(HELD));
+        } else if (target == null) {
+            addresses.update(batch, reply);
+        } else {
+            deliver(batch, target, reply);
+        }
+    }
+
+    private void deliver(EffectState.Batch batch, MessageRecipientSynchronizer.Target target, Reply<DeliveryReceipt> reply) {
+        InterGroupMessageBatch delivery = new InterGroupMessageBatch(
+                batch.origin().identity(),
+                batch.origin().group(),
+                batch.mark(),
+                batch.acceptsGap() ? null : batch.predecessor(),
+                limits.fill(),
+                batch.items(),
+                target.senderCluster(),
+                target.recipientCluster());
+        int version = batch.items().stream()
+                .mapToInt(item -> MessagePayload.versionOf(item.payload()))
+                .max()
+                .orElse(0);
+        long deadlineNanos = proposals.timing().requestDeadlineNanos();
+        Reply<DeliveryReceipt> checked = ReplyCallbacks.onDone(reply, receipt -> check(batch, target, receipt, reply));
+        // First make sure that all hosts have the application version that the messages need. An older leader of the
+        // recipient could not decode them, and would return them.
+        gate.pass(
+                version <= 0
+                        ? CompatibilityVersion.NONE
+                        : new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, version),
+                deadlineNanos,
+                reply,
+                new RetryingRequest<>(target.route(), new DeliverMessagesTask(delivery, null), deadlineNanos, checked)
+                        ::begin);
+    }
+
+    private void check(
+            EffectState.Batch batch,
+            MessageRecipientSynchronizer.Target target,
+            DeliveryReceipt receipt,
+            Reply<DeliveryReceipt> reply) {
+        if (!batch.items().get(0).id().isAfter(receipt.last())) {
+            reply.done(receipt);
+        } else if (batch.acceptsGap() || receipt.last().equals(batch.predecessor())) {
+            reply.failed(ReplyCallbacks.failure(Failure.Kind.LOST, "the first message has not reached its log"));
+        } else {
+            gaps.note(batch.address().name(), target, receipt);
+            reply.failed(ReplyCallbacks.refused(MessageGapTracker.describe(batch.predecessor(), receipt.last())));
+        }
+    }
+}

@@ -1,0 +1,144 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.effects.state.EffectState;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Carries out a group's effects while this member is the leader: it publishes events, sends messages and fires timers.
+ * It runs one iteration whenever something has changed. Thread-safe.
+ */
+public final class OutboxAndTimerProcessor {
+    private final EffectActivationPolicy beginPolicy;
+    private final MessageRecipientSynchronizer addresses;
+    private final OutboxDispatcher dispatcher;
+    private final DueTimerProposer timers;
+    private final RequiredVersionProposer version;
+    private final DigestMismatchPoller changes;
+    private final EffectDigestProposer digests;
+    private final IdempotencyKeyExpirer keys;
+    private final EffectProposer proposals;
+    private final EffectProcessingThread worker;
+    private final AtomicBoolean turnIsDue = new AtomicBoolean();
+    private final Runnable again = this::wake;
+
+    /** The term in which this member leads; 0 while it does not. */
+    private volatile long leadingTerm;
+
+    /**
+     * The last term in which this leader has applied all earlier entries. Until then it would repeat work that is
+     * already done.
+     */
+    private volatile long readyTerm;
+
+    // Confined to the worker.
+    private boolean catchingUp;
+    private boolean activating;
+
+    public OutboxAndTimerProcessor(
+            EffectActivationPolicy beginPolicy,
+            MessageRecipientSynchronizer addresses,
+            OutboxDispatcher dispatcher,
+            DueTimerProposer timers,
+            RequiredVersionProposer version,
+            DigestMismatchPoller changes,
+            EffectDigestProposer digests,
+            IdempotencyKeyExpirer keys,
+            EffectProposer proposals,
+            EffectProcessingThread worker) {
+        this.beginPolicy = beginPolicy;
+        this.addresses = addresses;
+        this.dispatcher = dispatcher;
+        this.timers = timers;
+        this.version = version;
+        this.changes = changes;
+        this.digests = digests;
+        this.keys = keys;
+        this.proposals = proposals;
+        this.worker = worker;
+    }
+
+    public long readyTerm() {
+        return readyTerm;
+    }
+
+    public void onLeader(long leader, long term) {
+        proposals.clock().onLeader(leader, term);
+        leadingTerm = leader == proposals.node().id() ? term : 0;
+        wake();
+    }
+
+    /**
+     * Wakes the loop if a change to the group's pending effects has created work for it. Most changes to idempotency
+     * keys create none.
+     */
+    public void onChange(EffectState.Sizes sizes) {
+        if (leadingTerm != 0 && (sizes.backlog() + sizes.timers() > 0 || keys.hasWork() || version.hasWork())) {
+            wake();
+        }
+    }
+
+    public void wake() {
+        if (leadingTerm != 0 && !turnIsDue.get() && beginPolicy.isRelevant() && turnIsDue.compareAndSet(false, true)) {
+            worker.schedule(this::turn, 0);
+        }
+    }
+
+    private void turn() {
+        turnIsDue.set(false);
+        long term = leadingTerm;
+        if (term == 0) {
+            return;
+        }
+        if (term != readyTerm) {
+            catchUp(term);
+            return;
+        }
+        if (!activating && !beginPolicy.isComplete()) {
+            activating = true;
+            beginPolicy.advance(worker.reply(
+                    done -> endActivation(proposals.timing().tickNanos()),
+                    failure -> endActivation(proposals.timing().electionNanos())));
+        }
+        version.advance(again);
+        if (changes.withholdsEffects()) {
+            return;
+        }
+        digests.advance(again);
+        if (!proposals.clock().isChecked()) {
+            return;
+        }
+        keys.advance(again);
+        if (beginPolicy.hasIdentity()) {
+            addresses.sweep(again);
+            dispatcher.advance(again);
+            timers.advance(again);
+        }
+    }
+
+    private void catchUp(long term) {
+        if (!catchingUp) {
+            catchingUp = true;
+            Runnable end = () -> {
+                catchingUp = false;
+                wake();
+            };
+            proposals.catchUp(
+                    proposals.timing().requestDeadlineNanos(),
+                    worker.reply(
+                            index -> {
+                                readyTerm = term;
+                                end.run();
+                            },
+                            failure -> worker.schedule(end, proposals.timing().tickNanos())));
+        }
+    }
+
+    private void endActivation(long pauseNanos) {
+        worker.schedule(
+                () -> {
+                    activating = false;
+                    wake();
+                },
+                pauseNanos);
+    }
+}

@@ -1,0 +1,154 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.CommandAdmissionGate;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a command may be logged in a group with effects (outgoing events, messages and timers). It delays
+ * commands until effects are enabled, and refuses them while the pending effects exceed a memory limit.
+ */
+public final class OutboxBackpressureGate implements CommandAdmissionGate {
+    private final EffectState state;
+    private final EffectActivationPolicy beginPolicy;
+    private final GroupDeletionFence closure;
+    private final EffectMemoryLimits limits;
+    private final ProposalThrottle pacer;
+    private final EffectStatusReporter report;
+    private final Clock calendar;
+    private final EntryTimestampClock clock;
+    private final long keepKeysMillis;
+    private final boolean isNative;
+    private final boolean leaderDecides;
+
+    /**
+     * The maximum size of a command's entry. On hosts, the node's own limit is higher to allow for the overhead of
+     * messages.
+     */
+    private final int maxProposalBytes;
+
+    public OutboxBackpressureGate(
+            EffectState state,
+            EffectActivationPolicy beginPolicy,
+            GroupDeletionFence closure,
+            EffectMemoryLimits limits,
+            ProposalThrottle pacer,
+            EffectStatusReporter report,
+            MemberConfiguration<?, ?, ?> settings,
+            LogFormat format,
+            EffectProposer proposals) {
+        this.state = state;
+        this.beginPolicy = beginPolicy;
+        this.closure = closure;
+        this.limits = limits;
+        this.pacer = pacer;
+        this.report = report;
+        calendar = proposals.timing().clock();
+        clock = proposals.clock();
+        keepKeysMillis = settings.keepKeys.toMillis();
+        isNative = format instanceof NativeLogFormat;
+        leaderDecides = settings.deciding() != null;
+        maxProposalBytes =
+                settings.group.isEmpty() ? Integer.MAX_VALUE : settings.maxCommandBytes() + format.overheadBytes();
+    }
+
+    @Override
+    public void pass(
+            byte[] data,
+            CommandAppendPreconditions needed,
+            long deadlineNanos,
+            Reply<@Nullable Object> reply,
+            Proposer propose) {
+        int bytes = data.length + Long.BYTES;
+        if (leaderDecides) {
+            reply.failed(ReplyCallbacks.refused(
+                    "only the leader of this group proposes commands; use the client of its library"));
+        } else if (bytes > maxProposalBytes) {
+            reply.failed(ReplyCallbacks.failure(
+                    Failure.Kind.TOO_LARGE,
+                    "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
+        } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {
+            beginPolicy.beforePlainCommand(
+                    needed.version(), deadlineNanos, reply, () -> propose.propose(data, calendar.timeMillis(), reply));
+        } else if (hasRoom(data, needed, reply)) {
+            beginPolicy.beforeCommand(
+                    needed.version(),
+                    deadlineNanos,
+                    reply,
+                    () -> pacer.submit(deadlineNanos, reply, turn -> {
+                        if (hasRoom(data, needed, turn)) {
+                            stamp(data, deadlineNanos, turn, propose);
+                        }
+                    }));
+        }
+    }
+
+    /**
+     * Returns whether the group has capacity for a command. Fails the reply if the group is full or is being deleted.
+     */
+    private boolean hasRoom(byte[] data, CommandAppendPreconditions needed, Reply<?> reply) {
+        if (closure.refusesCommands()) {
+            reply.failed(GroupDeletionFence.REFUSAL);
+            return false;
+        }
+        EffectMemoryLimits.Part full = fullFor(data, needed);
+        if (full != null) {
+            reply.failed(report.overloaded(full));
+        }
+        return full == null;
+    }
+
+    /**
+     * Returns the memory limit because of which a command must be refused, or null if the command may be logged. A
+     * retry with a known idempotency key is always allowed, because it uses no more memory and must get its result. A
+     * new key is allowed at the key limit if it can replace an expired key.
+     */
+    private EffectMemoryLimits.@Nullable Part fullFor(byte[] data, CommandAppendPreconditions needed) {
+        EffectMemoryLimits.Part full = limits.full(needed.room());
+        if (!hasKey(data) || (full == null && !limits.keys.isFull())) {
+            return full;
+        }
+        long nowMillis = clock.estimateMillis();
+        if (state.hasKey(EffectLogEntry.Keyed.nameIn(data), nowMillis)) {
+            return null;
+        }
+        return full != null || state.counts().firstExpiryMillis() <= nowMillis ? full : limits.keys;
+    }
+
+    private void stamp(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply, Proposer propose) {
+        if (clock.isUsed() || hasKey(data)) {
+            clock.stamp(
+                    deadlineNanos, reply, timeMillis -> propose.propose(entryOf(data, timeMillis), timeMillis, reply));
+        } else {
+            // Use the local clock without comparing it to the other members' clocks. Until effects are enabled, those
+            // members may be too old to report their time.
+            propose.propose(data, calendar.timeMillis(), reply);
+        }
+    }
+
+    @Override
+    public boolean hasWrongClock() {
+        return clock.isOutvoted();
+    }
+
+    private byte[] entryOf(byte[] data, long nowMillis) {
+        return hasKey(data) ? EffectLogEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
+    }
+
+    /**
+     * Returns whether an entry has an idempotency key. Keyed commands are the only effect entries that clients send.
+     */
+    private boolean hasKey(byte[] data) {
+        return isNative && data[0] == EntryEnvelope.EFFECTS;
+    }
+}

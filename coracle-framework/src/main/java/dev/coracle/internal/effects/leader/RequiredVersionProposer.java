@@ -1,0 +1,212 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies the version that the cluster requires into a group's own log, so that applying entries can depend on it
+ * deterministically. It logs the application version of a hosted group, and the entries that switch a group to format
+ * levels 8 and 9. Thread-safe, except for {@link #advance}.
+ */
+public final class RequiredVersionProposer {
+    private final EffectState state;
+    private final Supplier<CompatibilityVersion> logged;
+    private final GroupVersions versions;
+    private final CommandVersionGate gate;
+    private final EffectProposer proposals;
+    private final EffectProcessingThread worker;
+    private final PrerequisiteEntryGate upToDate;
+
+    /**
+     * The highest application version that this group's log may need to record; 0 for a standalone member, whose log
+     * already has the required version.
+     */
+    private final int ownApplication;
+
+    /**
+     * Whether only an operator may raise the cluster's format level. This is the case if a release older than level 8
+     * may have run in the cluster.
+     */
+    private volatile boolean awaitsOperator;
+
+    private volatile boolean advancing;
+
+    /**
+     * The highest application version that any command has needed. This version can be trusted even if this host has
+     * not yet learned that the cluster requires it, because the command's sender has checked that.
+     */
+    private final AtomicInteger neededApplication = new AtomicInteger();
+
+    /**
+     * Creates the component for one group.
+     *
+     * @param logged supplies the version that the group's applied entries require
+     */
+    public RequiredVersionProposer(
+            EffectState state,
+            MemberConfiguration<?, ?, ?> settings,
+            Supplier<CompatibilityVersion> logged,
+            GroupVersions versions,
+            CommandVersionGate gate,
+            EffectProposer proposals,
+            RequestTimer timer,
+            EffectProcessingThread worker) {
+        this.state = state;
+        this.logged = logged;
+        this.versions = versions;
+        this.gate = gate;
+        this.proposals = proposals;
+        this.worker = worker;
+        ownApplication = settings.group.isEmpty() ? 0 : settings.applicationVersion;
+        upToDate = new PrerequisiteEntryGate(
+                proposals,
+                timer,
+                "logged the required version",
+                () -> !lacksApplication() && nextSwitch() == null,
+                this::logNext);
+    }
+
+    private boolean lacksApplication() {
+        int known = logged.get().application();
+        return known < ownApplication && known < requiredApplication();
+    }
+
+    private int requiredApplication() {
+        return Math.max(neededApplication.get(), gate.required().application());
+    }
+
+    /**
+     * Returns the log entry that switches this group to the format level that the cluster requires, or null if no
+     * switch is needed.
+     */
+    private @Nullable EffectLogEntry nextSwitch() {
+        if (!state.isUsed() || state.isNormalizing()) {
+            return null;
+        }
+        CompatibilityVersion required = gate.required();
+        if (required.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
+            return new EffectLogEntry.StartNormalizing();
+        }
+        return !state.isRecording() && required.covers(CompatibilityVersion.RECORDED_EFFECTS)
+                ? new EffectLogEntry.StartRecording()
+                : null;
+    }
+
+    private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
+        EffectLogEntry entry = nextSwitch();
+        if (entry != null) {
+            proposals.propose(entry, deadlineNanos, reply);
+        } else {
+            proposals.require(
+                    logged.get().max(new CompatibilityVersion(0, requiredApplication())), deadlineNanos, reply);
+        }
+    }
+
+    /**
+     * Runs {@code next} once the group's log records the version that the cluster requires. If that fails or times out,
+     * fails {@code reply} with an error that tells the caller that its request had no effect.
+     */
+    void await(long deadlineNanos, Reply<?> reply, Runnable next) {
+        upToDate.await(deadlineNanos, reply, next);
+    }
+
+    /**
+     * Runs {@code next} once the group's log records the version that a command needs. If that fails or times out,
+     * fails {@code reply} with an error that tells the caller that its command had no effect.
+     */
+    void await(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        int application = Math.min(needed.application(), ownApplication);
+        if (application <= logged.get().application()) {
+            await(deadlineNanos, reply, next);
+            return;
+        }
+        neededApplication.accumulateAndGet(application, Math::max);
+        await(deadlineNanos, reply, () -> {
+            if (application <= logged.get().application()) {
+                next.run();
+            } else {
+                // The version entry was chosen before this command arrived, and is too low for it. Fail the command so
+                // that its sender retries.
+                reply.failed(ReplyCallbacks.failure(
+                        Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
+            }
+        });
+    }
+
+    /**
+     * In a new cluster, tries to raise the required format level to the one that its initial members started with. Then
+     * runs {@code next}, whether or not that succeeded.
+     */
+    void raiseIfNew(Runnable next) {
+        if (awaitsOperator || gate.required().covers(CompatibilityVersion.RECORDED_EFFECTS)) {
+            next.run();
+            return;
+        }
+        MemberTiming timing = proposals.timing();
+        versions.askFounders(founded -> {
+            awaitsOperator = founded.filter(CompatibilityVersion::isNone).isPresent();
+            if (founded.isPresent() && !founded.get().isNone()) {
+                raise(
+                        founded.get(),
+                        timing.nanoTime() + Math.min(3 * timing.electionNanos(), timing.requestNanos() / 3),
+                        next);
+            } else {
+                next.run();
+            }
+        });
+    }
+
+    /**
+     * Raises the cluster's required version, and retries until the deadline. Retries are needed because an initial
+     * member may respond before it has finished its first start.
+     */
+    private void raise(CompatibilityVersion version, long deadlineNanos, Runnable next) {
+        long pauseNanos = proposals.timing().tickNanos();
+        gate.pass(
+                version,
+                deadlineNanos,
+                ReplyCallbacks.of(none -> {}, failure -> {
+                    if (failure.kind() == Failure.Kind.REFUSED_TRANSFER
+                            && deadlineNanos - proposals.timing().nanoTime() > pauseNanos) {
+                        worker.schedule(() -> raise(version, deadlineNanos, next), pauseNanos);
+                    } else {
+                        next.run();
+                    }
+                }),
+                next);
+    }
+
+    /** Returns whether {@link #advance} has work to do. */
+    boolean hasWork() {
+        return !advancing && state.isUsed() && (!upToDate.isDone() || (!state.isRecording() && !awaitsOperator));
+    }
+
+    /** Makes one attempt to log the required version without waiting for a request. Called on the leader's worker. */
+    void advance(Runnable again) {
+        if (hasWork()) {
+            advancing = true;
+            Runnable rest = () -> worker.schedule(
+                    () -> {
+                        advancing = false;
+                        again.run();
+                    },
+                    proposals.timing().electionNanos());
+            raiseIfNew(() -> await(
+                    proposals.timing().requestDeadlineNanos(),
+                    ReplyCallbacks.of(none -> {}, failure -> rest.run()),
+                    rest));
+        }
+    }
+}

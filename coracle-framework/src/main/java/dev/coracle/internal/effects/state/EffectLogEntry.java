@@ -1,0 +1,369 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.state.EntryEnvelope;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data of a log entry about effects. It is encoded as the kind {@link EntryEnvelope#EFFECTS}, a type number, and the
+ * type's fields.
+ */
+public sealed interface EffectLogEntry {
+    byte[] encode();
+
+    /**
+     * Enables effects for a group, and assigns its {@link EffectSourceIdentity}, the identity under which it sends events and
+     * messages. A second such entry is ignored, unless the group is a copy that was restored under another name. The
+     * copy then gets the new identity, and drops its pending messages because the original group delivers them.
+     */
+    record Begin(long identity, String group, boolean active, long cluster) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(1).int64(identity)
+                    .text(group)
+                    .bool(active)
+                    .int64(cluster)
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * A command with an idempotency key.
+     *
+     * @param expiryMillis the key's expiry time, which the leader sets; 0 in a request
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
+    record Keyed(long expiryMillis, byte[] key, byte[] command) implements EffectLogEntry {
+        private static final int TYPE = 2;
+        private static final int EXPIRY_OFFSET = 2;
+        private static final int KEY_OFFSET = EXPIRY_OFFSET + Long.BYTES + Integer.BYTES;
+
+        @Override
+        public byte[] encode() {
+            return ByteBuffer.allocate(KEY_OFFSET + key.length + command.length)
+                    .put((byte) EntryEnvelope.EFFECTS)
+                    .put((byte) TYPE)
+                    .putLong(expiryMillis)
+                    .putInt(key.length)
+                    .put(key)
+                    .put(command)
+                    .array();
+        }
+
+        /** Returns a copy of an encoded entry with the given expiry time. */
+        public static byte[] withExpiry(byte[] data, long expiryMillis) {
+            return ByteBuffer.wrap(data.clone())
+                    .putLong(EXPIRY_OFFSET, expiryMillis)
+                    .array();
+        }
+
+        /** Returns the key of an encoded entry, in the form of an {@link PendingEffect}'s name. */
+        public static String nameIn(byte[] data) {
+            int length = ByteBuffer.wrap(data).getInt(KEY_OFFSET - Integer.BYTES);
+            return PendingEffect.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
+        }
+
+        @Override
+        public String toString() {
+            return "key " + new String(key, StandardCharsets.UTF_8);
+        }
+    }
+
+    /**
+     * Fires the earliest timer, if it is due at the entry's time. Late or duplicate entries therefore cannot reorder or
+     * repeat a timer.
+     */
+    record Fire() implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(3).toByteArray();
+        }
+    }
+
+    /**
+     * Removes the delivered events or messages up to a given ID from each listed outbox. Before that, it raises the
+     * group's {@linkplain BackupBarriers backup mark}, which keeps backups of several groups consistent.
+     */
+    record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            ByteWriter out = start(4).int64(mark).int32(ids.size());
+            ids.forEach((address, id) ->
+                    PendingEffect.writeId(id, out.int8(address.kind().number()).text(address.name())));
+            return out.toByteArray();
+        }
+    }
+
+    /** Records how many shards a recipient has; 0 for a single group. */
+    record Resolve(String recipient, int shards) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(5).text(recipient).int32(shards).toByteArray();
+        }
+    }
+
+    /**
+     * Applies a {@link MessagePayload} from another group, but only if it is the next message of its sender.
+     *
+     * @param predecessor the sender's previous message; null if this message may follow any earlier one
+     * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
+    record Receive(
+            long mark,
+            long sender,
+            String senderName,
+            @Nullable EffectId predecessor,
+            EffectId id,
+            String refusal,
+            byte[] message)
+            implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            ByteWriter out = start(6).int64(mark).int64(sender).text(senderName).bool(predecessor != null);
+            if (predecessor != null) {
+                PendingEffect.writeId(predecessor, out);
+            }
+            return PendingEffect.writeId(id, out).text(refusal).rest(message).toByteArray();
+        }
+
+        @Override
+        public String toString() {
+            return "message " + id + " from " + senderName + (refusal.isEmpty() ? "" : ", refused: " + refusal);
+        }
+    }
+
+    /**
+     * Allows the restored cluster with the given ID to publish events. If the ID is {@link EffectSourceIdentity#HELD_COPY}, the
+     * entry instead suspends the effects of a group that was restored under another name.
+     */
+    record Release(long cluster) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(7).int64(cluster).toByteArray();
+        }
+    }
+
+    /**
+     * Accepts any gap in the messages to a group, so that the recipient accepts the next message regardless of which
+     * one it received last.
+     */
+    record AcceptGap(String group) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(8).text(group).toByteArray();
+        }
+    }
+
+    /**
+     * Records a recipient's number of shards, like {@link Resolve}, and also which group its name refers to. An
+     * existing binding to a newer group is kept. Requires format level 7.
+     */
+    record Bind(String recipient, int shards, RecipientNameBinding binding) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return binding.write(start(9).text(recipient).int32(shards)).toByteArray();
+        }
+    }
+
+    /**
+     * Returns the pending messages for a nonexistent recipient to their sender, and removes the record of that
+     * recipient. The entry is ignored if the recipient's binding no longer equals {@code binding}. Requires format
+     * level 7.
+     *
+     * @param last the last message to return if the recipient was never found to exist. Later messages stay pending,
+     *     because the recipient may have been created in the meantime.
+     */
+    record Abandon(String recipient, RecipientNameBinding binding, EffectId last) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return PendingEffect.writeId(last, binding.write(start(10).text(recipient)))
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Switches a group to format level 8, in which the leader records digests of the effects in the log. The entry
+     * types with higher type numbers are logged only after this switch or a later one.
+     */
+    record StartRecording() implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(11).toByteArray();
+        }
+    }
+
+    /**
+     * The leader's {@linkplain PendingEffectDigests digest} of the effects of the entries after {@code after}, up to and
+     * including {@code last}.
+     *
+     * @param applicationVersion the leader's application version
+     */
+    record Digest(long after, long last, long digest, int applicationVersion) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(12)
+                    .int64(after)
+                    .int64(last)
+                    .int64(digest)
+                    .int32(applicationVersion)
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Fires a named timer, unless the timer was canceled or replaced, or another timer must fire first. The entry's
+     * result is whether the timer fired.
+     *
+     * @param index the index of the entry that scheduled the timer
+     * @param dueMillis the timer's due time on the leader
+     * @param firstMillis the due time of the leader's earliest timer
+     * @param knownIndex the log index up to which the leader had seen all scheduled timers when it proposed this entry
+     */
+    record FireTimer(String name, long index, long dueMillis, long firstMillis, long knownIndex)
+            implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(13)
+                    .bytes(PendingEffect.bytesOf(name))
+                    .int64(index)
+                    .int64(dueMillis)
+                    .int64(firstMillis)
+                    .int64(knownIndex)
+                    .toByteArray();
+        }
+
+        /**
+         * Returns whether the given earlier timer must fire before this entry's timer. Normally it must. The exception
+         * is a timer that the leader evidently does not have, because its application code differs. That timer would
+         * never be fired, and must not block the others.
+         */
+        boolean waitsFor(PendingEffect earlier) {
+            return earlier.id().index() > knownIndex
+                    || (firstMillis <= earlier.timeMillis() && earlier.timeMillis() <= dueMillis);
+        }
+
+        @Override
+        public String toString() {
+            return "timer " + TimerNameCodec.shown(name) + " of entry " + index;
+        }
+    }
+
+    /** Removes up to {@code limit} idempotency keys that have expired at the entry's time. */
+    record ExpireKeys(int limit) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(14).int32(limit).toByteArray();
+        }
+    }
+
+    /**
+     * Accepts one specific gap in the messages to a group, so that delivery can resume. The next message will name
+     * {@code received} as its predecessor instead of {@code delivered}.
+     *
+     * @param received the last message that the recipient has received from this group
+     */
+    record CloseGap(String group, EffectId delivered, DeliveryReceipt received) implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return received.write(PendingEffect.writeId(delivered, start(15).text(group)))
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Makes a group refuse new work before its deletion. Commands, timers and messages are not applied if their entry's
+     * time is before {@code untilMillis}.
+     *
+     * @param cluster the group's cluster ID. If the group is restored from a backup, it gets a different ID, which
+     *     tells its leader to lift the restriction.
+     */
+    record CloseGroup(long untilMillis, long cluster) implements EffectLogEntry {
+        public static final CloseGroup OPEN = new CloseGroup(0, 0);
+
+        @Override
+        public byte[] encode() {
+            return start(16).int64(untilMillis).int64(cluster).toByteArray();
+        }
+    }
+
+    /**
+     * Switches a group to format level 9, which includes the rules of level 8. From then on, {@link EffectRecorder}
+     * puts each command's effects in a canonical order.
+     */
+    record StartNormalizing() implements EffectLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(17).toByteArray();
+        }
+    }
+
+    private static ByteWriter start(int type) {
+        return new ByteWriter().int8(EntryEnvelope.EFFECTS).int8(type);
+    }
+
+    static EffectLogEntry decode(byte[] data) throws MalformedException {
+        ByteReader in = new ByteReader(data);
+        ByteReader.require(in.int8("kind") == EntryEnvelope.EFFECTS, "kind", "must be that of effects");
+        int type = in.int8("type");
+        EffectLogEntry entry = switch (type) {
+            case 1 -> new Begin(in.int64("identity"), in.text("group"), in.bool("active"), in.int64("cluster"));
+            case Keyed.TYPE -> new Keyed(in.int64("expiry"), in.bytes("key"), in.rest());
+            case 3 -> new Fire();
+            case 4 -> new Acknowledge(in.int64("mark"), readIds(in));
+            case 5 -> new Resolve(in.text("recipient"), in.int32("shards"));
+            case 6 ->
+                new Receive(
+                        in.int64("mark"),
+                        in.int64("sender"),
+                        in.text("senderName"),
+                        in.bool("hasPredecessor") ? PendingEffect.readId(in) : null,
+                        PendingEffect.readId(in),
+                        in.text("refusal"),
+                        in.rest());
+            case 7 -> new Release(in.int64("cluster"));
+            case 8 -> new AcceptGap(in.text("group"));
+            case 9 -> new Bind(in.text("recipient"), in.int32("shards"), RecipientNameBinding.read(in));
+            case 10 -> new Abandon(in.text("recipient"), RecipientNameBinding.read(in), PendingEffect.readId(in));
+            case 11 -> new StartRecording();
+            case 12 -> new Digest(in.int64("after"), in.int64("last"), in.int64("digest"), in.int32("version"));
+            case 13 ->
+                new FireTimer(
+                        PendingEffect.nameOf(in.bytes("name")),
+                        in.int64("index"),
+                        in.int64("due"),
+                        in.int64("first"),
+                        in.int64("known"));
+            case 14 -> new ExpireKeys(in.int32("limit"));
+            case 15 -> new CloseGap(in.text("group"), PendingEffect.readId(in), DeliveryReceipt.read(in));
+            case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
+            case 17 -> new StartNormalizing();
+            default ->
+                throw new MalformedException(
+                        "type",
+                        type + " is not known here; a newer version of the framework wrote it, so update this node");
+        };
+        in.end("entry");
+        return entry;
+    }
+
+    private static Map<OutboxAddress, EffectId> readIds(ByteReader in) throws MalformedException {
+        Map<OutboxAddress, EffectId> ids = new TreeMap<>();
+        for (int left = in.count("ids", 1); left > 0; left--) {
+            OutboxAddress.Kind kind = OutboxAddress.Kind.of(in.int8("kind"));
+            if (kind == null) {
+                throw new MalformedException("kind", "it is not known here, update this node");
+            }
+            ids.put(new OutboxAddress(kind, in.text("name")), PendingEffect.readId(in));
+        }
+        return ids;
+    }
+}

@@ -1,0 +1,216 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.catalogue.GroupNames;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/** The pending events and messages of a group. Not thread-safe. */
+final class GroupOutboxRegistry {
+    /**
+     * The outboxes by address. An empty outbox for a group is kept, because the next message must name its predecessor.
+     */
+    private final NavigableMap<OutboxAddress, OutboxQueue> outboxes = new TreeMap<>();
+
+    /** The number of shards of each resolved recipient; 0 for a single group. */
+    private final NavigableMap<String, Integer> shards = new TreeMap<>();
+
+    /** The bindings by recipient name. Only resolved recipients have a binding. */
+    final NavigableMap<String, RecipientNameBinding> bindings = new TreeMap<>();
+
+    /** The total size of all outboxes. */
+    private long bytes;
+
+    long bytes() {
+        return bytes;
+    }
+
+    NavigableMap<OutboxAddress, OutboxQueue> all() {
+        return outboxes;
+    }
+
+    /**
+     * Returns the address of the outbox for a message to a recipient. If the recipient is a shard set and the message
+     * has no key, the message is addressed to the first shard, which refuses it and returns it to the sender.
+     */
+    OutboxAddress addressOf(String recipient, long keyHash) {
+        Integer count = shards.get(recipient);
+        if (count == null) {
+            return new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient);
+        }
+        return OutboxAddress.ofGroup(
+                count == 0 ? recipient : GroupNames.shard(recipient, (int) (Math.max(0, keyHash) % count)));
+    }
+
+    long size(OutboxAddress address) {
+        OutboxQueue outbox = outboxes.get(address);
+        return outbox == null ? 0 : outbox.size();
+    }
+
+    /** Returns the number of pending messages to one shard, or to all shards of the recipient if there is no key. */
+    long backlog(String recipient, long keyHash) {
+        int count = shards.getOrDefault(recipient, 0);
+        return keyHash >= 0 || count == 0
+                ? size(addressOf(recipient, keyHash))
+                : LongStream.range(0, count)
+                        .map(shard -> size(addressOf(recipient, shard)))
+                        .sum();
+    }
+
+    void add(OutboxAddress address, PendingEffect item) {
+        outboxes.computeIfAbsent(address, absent -> new OutboxQueue()).add(item);
+        bytes += item.bytes();
+    }
+
+    void acknowledge(OutboxAddress address, EffectId id) {
+        OutboxQueue outbox = outboxes.get(address);
+        if (outbox != null) {
+            bytes -= outbox.bytes();
+            outbox.acknowledge(id);
+            bytes += outbox.bytes();
+            if (outbox.size() == 0 && address.kind() == OutboxAddress.Kind.TOPIC) {
+                outboxes.remove(address);
+            }
+        }
+    }
+
+    /**
+     * Applies an operator's acceptance of a message gap, so that delivery resumes. Does nothing if the gap has changed
+     * since, or if the recipient is no longer known.
+     */
+    void closeGap(EffectLogEntry.CloseGap gap) {
+        OutboxAddress address = OutboxAddress.ofGroup(gap.group());
+        if (shards.containsKey(GroupNames.setOf(gap.group()))) {
+            OutboxQueue outbox = outboxes.computeIfAbsent(address, absent -> new OutboxQueue());
+            if (outbox.lastUpTo(gap.received().last()).equals(gap.delivered())) {
+                acknowledge(address, gap.received().last());
+                outbox.continueAfter(gap.received().last());
+            }
+        }
+    }
+
+    /**
+     * Records a recipient's number of shards, unless it is already known, and moves the waiting messages to the
+     * outboxes of their shards.
+     */
+    void resolve(String recipient, int count) {
+        shards.putIfAbsent(recipient, count);
+        OutboxQueue waiting = outboxes.remove(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient));
+        for (int place = 0; waiting != null && place < waiting.size(); place++) {
+            PendingEffect item = waiting.get(place);
+            bytes -= item.bytes();
+            add(addressOf(recipient, MessagePayload.keyHashOf(item.payload())), item);
+        }
+    }
+
+    /** Returns the number of shards of each resolved recipient. */
+    Map<String, Integer> recipients() {
+        return shards;
+    }
+
+    RecipientNameBinding bindingOf(String recipient) {
+        return bindings.getOrDefault(recipient, RecipientNameBinding.NONE);
+    }
+
+    void bind(String recipient, RecipientNameBinding binding) {
+        RecipientNameBinding known = bindingOf(recipient);
+        if (known.cluster() != binding.cluster() || known.group() <= binding.group()) {
+            bindings.put(recipient, binding);
+        }
+    }
+
+    /** Removes and returns the messages that an {@link EffectLogEntry.Abandon} covers. */
+    List<PendingEffect> abandon(String recipient, RecipientNameBinding expected, EffectId last) {
+        List<PendingEffect> removed = new ArrayList<>();
+        if (!bindingOf(recipient).equals(expected)) {
+            return removed;
+        }
+        bindings.remove(recipient);
+        Integer count = shards.remove(recipient);
+        for (OutboxAddress address : addressesOf(recipient, count)) {
+            OutboxQueue outbox = outboxes.remove(address);
+            for (int place = 0; outbox != null && place < outbox.size(); place++) {
+                PendingEffect item = outbox.get(place);
+                bytes -= item.bytes();
+                if (count == null && item.id().isAfter(last)) {
+                    add(address, item);
+                } else {
+                    removed.add(item);
+                }
+            }
+        }
+        return removed;
+    }
+
+    boolean hasPending(String recipient) {
+        return addressesOf(recipient, shards.get(recipient)).stream().anyMatch(address -> size(address) > 0);
+    }
+
+    long countReturns(String recipient) {
+        long count = 0;
+        for (OutboxAddress address : addressesOf(recipient, shards.get(recipient))) {
+            OutboxQueue outbox = outboxes.get(address);
+            for (int place = 0; outbox != null && place < outbox.size(); place++) {
+                count += MessagePayload.typeOf(outbox.get(place).payload()).isEmpty() ? 1 : 0;
+            }
+        }
+        return count;
+    }
+
+    private static List<OutboxAddress> addressesOf(String recipient, @Nullable Integer count) {
+        return count == null
+                ? List.of(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient))
+                : GroupNames.ofSet(recipient, count).stream()
+                        .map(OutboxAddress::ofGroup)
+                        .toList();
+    }
+
+    void dropMessages() {
+        bindings.clear();
+        outboxes.keySet().removeIf(address -> address.kind() != OutboxAddress.Kind.TOPIC);
+        shards.clear();
+        bytes = outboxes.values().stream().mapToLong(OutboxQueue::bytes).sum();
+    }
+
+    EffectSnapshotSection pin() {
+        Map<String, Integer> counts = new TreeMap<>(shards);
+        Map<OutboxAddress, EffectSnapshotSection> pinned = new TreeMap<>();
+        outboxes.forEach((address, outbox) -> pinned.put(address, outbox.pin()));
+        return out -> {
+            out.writeInt(counts.size());
+            for (Map.Entry<String, Integer> recipient : counts.entrySet()) {
+                out.writeUTF(recipient.getKey());
+                out.writeInt(recipient.getValue());
+            }
+            out.writeInt(pinned.size());
+            for (Map.Entry<OutboxAddress, EffectSnapshotSection> outbox : pinned.entrySet()) {
+                out.writeByte(outbox.getKey().kind().number());
+                out.writeUTF(outbox.getKey().name());
+                outbox.getValue().write(out);
+            }
+        };
+    }
+
+    void read(DataInputStream in) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            shards.put(in.readUTF(), in.readInt());
+        }
+        for (int left = in.readInt(); left > 0; left--) {
+            OutboxAddress.Kind kind = OutboxAddress.Kind.of(in.readUnsignedByte());
+            if (kind == null) {
+                throw new IOException("the snapshot has a kind of effect that is not known here, update this node");
+            }
+            OutboxAddress address = new OutboxAddress(kind, in.readUTF());
+            OutboxQueue outbox = OutboxQueue.read(in);
+            outboxes.put(address, outbox);
+            bytes += outbox.bytes();
+        }
+    }
+}

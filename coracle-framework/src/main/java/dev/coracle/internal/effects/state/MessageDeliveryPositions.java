@@ -1,0 +1,35 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The last messages that a group has sent and received, for finding gaps.
+ *
+ * @param identity the group's identity; 0 if its effects have not begun
+ * @param delivered the last acknowledged message to each group
+ * @param received the last message from each sender, by the sender's identity
+ */
+public record MessageDeliveryPositions(long identity, Map<String, EffectId> delivered, Map<Long, EffectId> received) {
+    public void write(ByteWriter out) {
+        out.int64(identity).int32(delivered.size());
+        delivered.forEach((group, id) -> PendingEffect.writeId(id, out.text(group)));
+        out.int32(received.size());
+        received.forEach((sender, id) -> PendingEffect.writeId(id, out.int64(sender)));
+    }
+
+    public static MessageDeliveryPositions read(ByteReader in) throws MalformedException {
+        MessageDeliveryPositions read = new MessageDeliveryPositions(in.int64("identity"), new TreeMap<>(), new TreeMap<>());
+        for (int left = in.count("delivered", 1); left > 0; left--) {
+            read.delivered.put(in.text("group"), PendingEffect.readId(in));
+        }
+        for (int left = in.count("received", 1); left > 0; left--) {
+            read.received.put(in.int64("sender"), PendingEffect.readId(in));
+        }
+        return read;
+    }
+}

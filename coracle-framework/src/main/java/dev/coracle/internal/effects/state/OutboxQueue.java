@@ -1,0 +1,139 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.raft.Check;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The effects for one {@link OutboxAddress} that have not been acknowledged. Not thread-safe. */
+final class OutboxQueue {
+    /**
+     * The items. From {@link #first} on, their IDs are ascending and greater than {@link #acknowledged}. Earlier slots
+     * are null.
+     */
+    private final ArrayList<@Nullable PendingEffect> items = new ArrayList<>();
+
+    private int first;
+    private long bytes;
+
+    /** The ID of the newest item that was removed. The next message names it as its predecessor. */
+    private EffectId acknowledged = EffectId.NONE;
+
+    /**
+     * Whether an operator has accepted a gap, so that the recipient must accept the next message regardless of which
+     * one it received last.
+     */
+    private boolean acceptsGap;
+
+    int size() {
+        return items.size() - first;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    /** Returns the item at a position, where 0 is the oldest pending item. */
+    PendingEffect get(int place) {
+        return Objects.requireNonNull(items.get(first + place));
+    }
+
+    void add(PendingEffect item) {
+        Check.that(
+                item.id().isAfter(before(size())),
+                "an effect of entry %d is out of order",
+                item.id().index());
+        items.add(item);
+        bytes += item.bytes();
+    }
+
+    /** Returns the ID of the effect that precedes the given position. */
+    EffectId before(int place) {
+        return place == 0 ? acknowledged : get(place - 1).id();
+    }
+
+    /** Returns the position of the first item after the given ID, or the size if there is none. */
+    int placeAfter(EffectId id) {
+        int low = 0;
+        int high = size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (get(middle).id().isAfter(id)) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return low;
+    }
+
+    /** Removes the items up to and including an id. */
+    void acknowledge(EffectId id) {
+        for (int left = placeAfter(id); left > 0; left--) {
+            acknowledged = get(0).id();
+            acceptsGap = false;
+            bytes -= get(0).bytes();
+            items.set(first++, null);
+        }
+        if (first > size()) {
+            items.subList(0, first).clear();
+            items.trimToSize();
+            first = 0;
+        }
+    }
+
+    /**
+     * Returns the ID of the last item that is not later than the given ID, or of the last acknowledged item if that is
+     * later. If the argument is the last ID that a receiver has received, a different result reveals a gap.
+     */
+    EffectId lastUpTo(EffectId id) {
+        return before(placeAfter(id));
+    }
+
+    /** Makes the given ID the predecessor of the next item. No pending item may precede that ID. */
+    void continueAfter(EffectId id) {
+        Check.that(placeAfter(id) == 0, "an effect before entry %d is pending", id.index());
+        acknowledged = id;
+        acceptsGap = false;
+    }
+
+    boolean acceptsGap() {
+        return acceptsGap;
+    }
+
+    void acceptGap() {
+        acceptsGap = true;
+    }
+
+    EffectSnapshotSection pin() {
+        List<@Nullable PendingEffect> pinned = new ArrayList<>(items).subList(first, items.size());
+        EffectId last = acknowledged;
+        boolean gap = acceptsGap;
+        return out -> {
+            PendingEffect.writeId(last, out);
+            out.writeBoolean(gap);
+            out.writeInt(pinned.size());
+            for (PendingEffect item : pinned) {
+                Objects.requireNonNull(item).write(out);
+            }
+        };
+    }
+
+    static OutboxQueue read(DataInputStream in) throws IOException {
+        OutboxQueue outbox = new OutboxQueue();
+        outbox.acknowledged = PendingEffect.readId(in);
+        outbox.acceptsGap = in.readBoolean();
+        for (int left = in.readInt(); left > 0; left--) {
+            PendingEffect item = PendingEffect.read(in);
+            if (!item.id().isAfter(outbox.before(outbox.size()))) {
+                throw new IOException("the snapshot's effect " + item.id() + " is out of order");
+            }
+            outbox.add(item);
+        }
+        return outbox;
+    }
+}

@@ -1,9 +1,0 @@
-package dev.coracle.internal.effects.state;
-
-import java.io.DataOutputStream;
-import java.io.IOException;
-
-/** A part of the effects that was captured for a snapshot, and that any thread may write. */
-interface SnapshotSection {
-    void write(DataOutputStream out) throws IOException;
-}

@@ -1,0 +1,91 @@
+package dev.coracle.internal.future;
+
+import dev.coracle.StopReason;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * The future that {@code Raft.stopped} returns. All callers share one instance, because a copy for each call, for
+ * example from a periodic health check, would stay in memory until the member stops. To protect the shared instance,
+ * callers cannot complete it, and methods that add a timeout return a copy.
+ */
+public final class MemberShutdownFuture extends RequestPromise<StopReason> {
+    public MemberShutdownFuture(CallbackDispatcher dispatcher) {
+        super(dispatcher, false);
+        // The JVM links the completion code on first use, which allocates. Do that now, so that a member that runs out
+        // of memory can still report that it stopped.
+        RequestPromise<Boolean> warmUp = dispatcher.newPromise();
+        var unused = warmUp.thenAccept(done -> {});
+        warmUp.complete(true);
+    }
+
+    @Override
+    void settleAsync() {
+        // Do nothing: the thread that stops the member runs the callbacks, and keeps the process alive until they
+        // finish.
+    }
+
+    @Override
+    public StopReason join() {
+        refuseEndlessWait();
+        return super.join();
+    }
+
+    @Override
+    public StopReason get() throws InterruptedException, ExecutionException {
+        refuseEndlessWait();
+        return super.get();
+    }
+
+    /**
+     * Throws if called inside {@code apply} before the member has stopped, where a wait without a timeout would block
+     * the member forever.
+     */
+    private void refuseEndlessWait() {
+        if (!isDone()) {
+            dispatcher.refuseInsideApply();
+        }
+    }
+
+    @Override
+    public boolean complete(StopReason value) {
+        return false;
+    }
+
+    @Override
+    public boolean completeExceptionally(Throwable failure) {
+        return false;
+    }
+
+    @Override
+    public CompletableFuture<StopReason> orTimeout(long timeout, TimeUnit unit) {
+        return copy().orTimeout(timeout, unit);
+    }
+
+    @Override
+    public CompletableFuture<StopReason> completeOnTimeout(StopReason value, long timeout, TimeUnit unit) {
+        return copy().completeOnTimeout(value, timeout, unit);
+    }
+
+    @Override
+    public CompletableFuture<StopReason> completeAsync(Supplier<? extends StopReason> supplier, Executor executor) {
+        return copy().completeAsync(supplier, executor);
+    }
+
+    @Override
+    public void obtrudeValue(StopReason value) {
+        throw shared();
+    }
+
+    @Override
+    public void obtrudeException(Throwable failure) {
+        throw shared();
+    }
+
+    private static UnsupportedOperationException shared() {
+        return new UnsupportedOperationException("the future of stopped() is shared: change a copy() of it");
+    }
+}

@@ -1,0 +1,186 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.directory.CodecSchemaFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
+import dev.coracle.internal.hosts.replicas.ReplicaStartSettings;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.settings.GroupTypeSettings;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The groups and group types that the application has declared on a host. Each declaration is validated by creating one
+ * state machine, which is then reused when the group first starts.
+ */
+final class ValidatedGroupDeclarations implements GroupTypeRegistry {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final GroupDeclarations declarations;
+    private final BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica;
+    private final List<GroupDeclaration> entries = new ArrayList<>();
+    private final Map<String, ReplicaStartSettings> plans = new TreeMap<>();
+    private final Map<String, Integer> replicas = new TreeMap<>();
+    private final Map<String, GroupTypeSettings<?, ?, ?>> types = new TreeMap<>();
+    private final Map<String, ImmutableGroupProperties> traits = new TreeMap<>();
+
+    /**
+     * The settings of one sample replica per group type, by type name. They are used to check that the type's codecs
+     * can read the data directory.
+     */
+    private final Map<String, MemberConfiguration<?, ?, ?>> samples = new TreeMap<>();
+
+    private boolean hasEffects;
+
+    /** The missing types that {@link #planFor} has already warned about. Used only on the root group's worker. */
+    private final Set<String> missingTypes = new HashSet<>();
+
+    /**
+     * Validates a host's declarations.
+     *
+     * @param newReplica creates a replica's settings from its type and its group's name
+     */
+    ValidatedGroupDeclarations(
+            GroupDeclarations declarations,
+            BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica) {
+        this.declarations = declarations;
+        this.newReplica = newReplica;
+        declarations.all().forEach(this::add);
+        declarations.types().forEach(type -> sample(type, type.name(), type.name()));
+    }
+
+    /** Creates the settings of one replica, and checks them against those of earlier types of the same name. */
+    private MemberConfiguration<?, ?, ?> sample(GroupTypeSettings<?, ?, ?> type, String declaration, String group) {
+        MemberConfiguration<?, ?, ?> first = newReplica.apply(type, group);
+        if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {
+            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declaration
+                    + "\" has other codecs than an earlier type of that name; give it a name of its own");
+        }
+        if (replicas.computeIfAbsent(type.name(), name -> first.replicas) != first.replicas) {
+            throw new IllegalArgumentException("type: \"" + type.name() + "\" of \"" + declaration
+                    + "\" has another number of replicas than an earlier type of that name; give it a name of its own");
+        }
+        hasEffects |= first.hasEffects();
+        types.putIfAbsent(type.name(), type);
+        traits.putIfAbsent(type.name(), traitsOf(type, first));
+        return first;
+    }
+
+    private static ImmutableGroupProperties traitsOf(GroupTypeSettings<?, ?, ?> type, MemberConfiguration<?, ?, ?> replica) {
+        return new ImmutableGroupProperties(type.name(), replica.kind, replica.isOnDisk());
+    }
+
+    private void add(GroupDeclarations.Declared declared) {
+        GroupTypeSettings<?, ?, ?> type = declared.type();
+        List<String> names = declared.groupNames();
+        MemberConfiguration<?, ?, ?> first = sample(type, declared.name(), names.get(0));
+        entries.add(new GroupDeclaration(declared.name(), declared.shards(), traitsOf(type, first), 0));
+        names.forEach(name -> plans.put(name, plan(type, name)));
+        AtomicReference<@Nullable MemberConfiguration<?, ?, ?>> spare = new AtomicReference<>(first);
+        plans.put(
+                names.get(0),
+                new ReplicaStartSettings(
+                        type,
+                        () -> Objects.requireNonNullElseGet(
+                                spare.getAndSet(null), () -> newReplica.apply(type, names.get(0)))));
+    }
+
+    private static CodecSchema shapeOf(MemberConfiguration<?, ?, ?> settings) {
+        return CodecSchema.of(settings.commands, settings.results, settings.stateCodec, settings.namedCodecs);
+    }
+
+    private ReplicaStartSettings plan(GroupTypeSettings<?, ?, ?> type, String group) {
+        return new ReplicaStartSettings(type, () -> newReplica.apply(type, group));
+    }
+
+    /** Returns the declarations in the form in which the catalogue records them. */
+    List<GroupDeclaration> entries() {
+        return List.copyOf(entries);
+    }
+
+    @Override
+    public Map<String, Integer> replicas() {
+        return replicas;
+    }
+
+    @Override
+    public boolean hasEffects() {
+        return hasEffects;
+    }
+
+    @Override
+    public Map<String, ReplicaStartSettings> plans() {
+        return plans;
+    }
+
+    @Override
+    public @Nullable ImmutableGroupProperties traitsOf(String type) {
+        return traits.get(type);
+    }
+
+    @Override
+    public boolean isRegistered(String type) {
+        return declarations.types().stream().anyMatch(each -> each.name().equals(type));
+    }
+
+    @Override
+    public @Nullable ReplicaStartSettings planFor(CatalogueGroupRecord row) {
+        GroupTypeSettings<?, ?, ?> type = types.get(row.traits().type());
+        if (type != null) {
+            return plan(type, row.name());
+        }
+        if (missingTypes.add(row.traits().type())) {
+            LOG.warn(
+                    "this host has no type \"{}\", so it does not run \"{}\" or other groups of that type",
+                    row.traits().type(),
+                    row.name());
+        }
+        return null;
+    }
+
+    /** Returns a description of how a declaration contradicts the catalogue, or null if none does. */
+    @Nullable
+    String conflict(CatalogueState state) {
+        return entries.stream()
+                .map(state::conflict)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /**
+     * Checks that no type's codecs would misread the data directory, and returns the schema files by type name. Called
+     * once.
+     */
+    Map<String, CodecSchemaFile> checkShapes(Disk disk, DataDirectory directory)
+            throws StartException, StorageException {
+        Map<String, CodecSchemaFile> shapes = new TreeMap<>();
+        for (Map.Entry<String, MemberConfiguration<?, ?, ?>> sample : samples.entrySet()) {
+            CodecSchemaFile shape = CodecSchemaFile.ofType(disk, directory, sample.getKey());
+            shape.check(sample.getValue());
+            shapes.put(sample.getKey(), shape);
+        }
+        // Release the samples, which would otherwise keep their state machines in memory.
+        samples.clear();
+        return shapes;
+    }
+}

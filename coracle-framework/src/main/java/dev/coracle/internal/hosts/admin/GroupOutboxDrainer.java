@@ -1,0 +1,266 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.DeletionReport;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.effects.leader.EffectAdminTask;
+import dev.coracle.internal.effects.leader.EffectMemoryLimits;
+import dev.coracle.internal.effects.leader.EffectStatusReporter;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Lets groups deliver their pending effects (outgoing events, messages and timers) before the groups are deleted. In
+ * the first phase, the groups refuse commands, but due timers still fire and shards still receive each other's
+ * messages. In the second phase, the groups refuse all input. The deletion drops any effects that remain. An instance
+ * is used once, on the root group's worker.
+ */
+final class GroupOutboxDrainer {
+    private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private record Target(EffectsStatus.Kind kind, String name) {
+        static Target of(EffectsStatus.Backlog backlog) {
+            return new Target(backlog.kind(), backlog.name());
+        }
+    }
+
+    private final CatalogueEditor editor;
+    private final GroupLeaderTaskSender leaders;
+    private final List<CatalogueGroupRecord> groups;
+
+    /** The deadline of the whole deletion. */
+    private final long deadlineNanos;
+
+    private final Map<String, EffectsStatus> statuses = new TreeMap<>();
+    private final Map<String, String> problems = new TreeMap<>();
+
+    /**
+     * The groups that cannot be told to refuse new input, because their leaders run an older version (format level 7).
+     * Their pending effects are only monitored.
+     */
+    private final Set<String> notClosed = new HashSet<>();
+
+    /** Whether a group that refuses new input has delivered part of a backlog, and still has more of it to deliver. */
+    private boolean flows;
+
+    /**
+     * The topics and message recipients that have accepted a batch from any of the groups, and are therefore known to
+     * work. The set is shared by all shards, because one shard may be waiting while another shard's batch is delivered.
+     */
+    private final Set<Target> working = new HashSet<>();
+
+    GroupOutboxDrainer(CatalogueEditor editor, GroupLeaderTaskSender leaders, List<CatalogueGroupRecord> groups, long deadlineNanos) {
+        this.editor = editor;
+        this.leaders = leaders;
+        this.groups = groups;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /**
+     * Waits for the groups to deliver their pending effects, for up to half of the time until the deadline, and then
+     * runs {@code next}. If delivery is still making progress at that point, fails the reply instead, so that the
+     * caller can retry without losing effects.
+     */
+    void run(Reply<?> reply, Runnable next) {
+        long nowNanos = editor.timing().nanoTime();
+        long waitNanos = Math.min((deadlineNanos - nowNanos) / 2, MAX_WAIT_NANOS);
+        long pauseNanos = editor.timing().tickNanos() / 50;
+        awaitEffectsAndReturns(
+                nowNanos + waitNanos / 3,
+                pauseNanos,
+                () -> poll(EffectAdminTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
+                    if (areLeaving()) {
+                        reply.failed(
+                                ReplyCallbacks.failure(
+                                        Failure.Kind.TIMED_OUT,
+                                        "the group refuses commands, but is not deleted yet, since its events or messages are still leaving. Repeat the request"));
+                    } else {
+                        findReturns(search -> {
+                            String loss = search.describeLoss();
+                            if (!loss.isEmpty()) {
+                                problems.putIfAbsent(groups.get(0).name(), loss);
+                            }
+                            next.run();
+                        });
+                    }
+                }));
+    }
+
+    /**
+     * Waits until the groups have delivered their effects, and all messages that recipients refused have been returned
+     * to their senders. Returned messages must be awaited because handling one may produce further effects.
+     */
+    private void awaitEffectsAndReturns(long endNanos, long pauseNanos, Runnable next) {
+        poll(
+                EffectAdminTask.Action.REFUSE_COMMANDS,
+                endNanos,
+                pauseNanos,
+                () -> findReturns(search -> {
+                    if (search.pending.isEmpty() || endNanos - editor.timing().nanoTime() <= 0) {
+                        next.run();
+                    } else {
+                        editor.schedule(
+                                () -> awaitEffectsAndReturns(endNanos, pauseNanos, next),
+                                editor.timing().tickNanos());
+                    }
+                }));
+    }
+
+    private void findReturns(Consumer<PendingBouncedMessageSearch> next) {
+        PendingBouncedMessageSearch search = new PendingBouncedMessageSearch(leaders, editor.state());
+        List<CatalogueGroupRecord> senders = groups.stream()
+                .filter(group -> {
+                    EffectsStatus status = statuses.get(group.name());
+                    return status != null && status.active() && !notClosed.contains(group.name());
+                })
+                .toList();
+        search.run(senders, leaders.partOf(deadlineNanos, 6), () -> next.accept(search));
+    }
+
+    private void poll(EffectAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
+        long nowNanos = editor.timing().nanoTime();
+        int watched = notClosed.size();
+        // Leave time for the response to the last request.
+        long answerNanos = nowNanos + Math.max(endNanos - nowNanos, (deadlineNanos - nowNanos) / 8);
+        leaders.sendAll(groups.stream().map(group -> request(group, step)).toList(), answerNanos, () -> {
+            if ((isWaiting(step) || notClosed.size() > watched)
+                    && endNanos - editor.timing().nanoTime() > 0) {
+                editor.schedule(
+                        () -> poll(
+                                step,
+                                endNanos,
+                                Math.min(2 * pauseNanos, editor.timing().tickNanos()),
+                                next),
+                        pauseNanos);
+            } else {
+                next.run();
+            }
+        });
+    }
+
+    private GroupLeaderTaskSender.Request<EffectsStatus> request(CatalogueGroupRecord group, EffectAdminTask.Action step) {
+        String name = group.name();
+        long closedMillis = TimeUnit.NANOSECONDS.toMillis(
+                2 * (deadlineNanos - editor.timing().nanoTime()));
+        EffectAdminTask task =
+                EffectAdminTask.of(notClosed.contains(name) ? EffectAdminTask.Action.STATUS : step, "", closedMillis);
+        return new GroupLeaderTaskSender.Request<>(
+                group,
+                task,
+                status -> {
+                    EffectsStatus before = statuses.put(name, status);
+                    if (before != null) {
+                        noteProgress(before, status, task.action() == EffectAdminTask.Action.CLOSE);
+                    }
+                    if (!notClosed.contains(name) || !status.active()) {
+                        problems.remove(name);
+                    }
+                },
+                failure -> {
+                    statuses.remove(name);
+                    if (failure.kind() == Failure.Kind.REFUSED_CONFIG) {
+                        notClosed.add(name);
+                    }
+                    problems.put(name, "it could not be closed: " + failure.text());
+                });
+    }
+
+    private void noteProgress(EffectsStatus before, EffectsStatus after, boolean isClosed) {
+        Map<Target, EffectId> oldest = new HashMap<>();
+        after.backlogs().forEach(backlog -> oldest.put(Target.of(backlog), backlog.oldest()));
+        for (EffectsStatus.Backlog old : before.backlogs()) {
+            EffectId now = oldest.get(Target.of(old));
+            if (now == null || now.isAfter(old.oldest())) {
+                working.add(Target.of(old));
+                flows |= isClosed && now != null;
+            }
+        }
+    }
+
+    /**
+     * Returns whether effects are still being delivered to a working receiver. A receiver that has not accepted any
+     * batch is ignored, because it may be hanging and must not prevent the deletion.
+     */
+    private boolean areLeaving() {
+        return statuses.entrySet().stream()
+                .anyMatch(group -> group.getValue().backlogs().stream()
+                        .filter(backlog -> canLeave(backlog, group.getValue()) && !isInternal(backlog))
+                        .anyMatch(backlog -> flows
+                                || (!notClosed.contains(group.getKey())
+                                        && working.contains(Target.of(backlog))
+                                        && !EffectStatusReporter.hasFailed(backlog))));
+    }
+
+    /** Returns whether any pending effect can still be delivered without an operator's help. */
+    private boolean isWaiting(EffectAdminTask.Action step) {
+        boolean isClosed = step == EffectAdminTask.Action.CLOSE;
+        return statuses.values().stream()
+                .anyMatch(status -> (!isClosed
+                                && (!status.overdue().isZero() || (hasReceived(status) && !status.copyHeld())))
+                        || status.backlogs().stream()
+                                .anyMatch(backlog -> canLeave(backlog, status) && !(isClosed && isInternal(backlog))));
+    }
+
+    private static boolean hasReceived(EffectsStatus status) {
+        return status.usage().stream()
+                .anyMatch(usage -> usage.name().equals(EffectMemoryLimits.RECEIVED) && usage.usedBytes() > 0);
+    }
+
+    private static boolean canLeave(EffectsStatus.Backlog backlog, EffectsStatus status) {
+        return backlog.kind() == EffectsStatus.Kind.EVENTS
+                ? !status.publishersHeld()
+                : !status.copyHeld()
+                        && status.gaps().stream()
+                                .noneMatch(gap -> gap.recipient().equals(backlog.name()));
+    }
+
+    private boolean isInternal(EffectsStatus.Backlog backlog) {
+        return backlog.kind() == EffectsStatus.Kind.MESSAGES && statuses.containsKey(backlog.name());
+    }
+
+    /**
+     * Records a problem for each group that was restored or recovered during the drain, since its effects are then
+     * unknown.
+     */
+    void compareWith(CatalogueState state) {
+        for (CatalogueGroupRecord group : groups) {
+            CatalogueGroupRecord now = state.group(group.name());
+            if (now != null && now.clusterId() != group.clusterId()) {
+                problems.put(group.name(), "it was restored or recovered during the deletion");
+            }
+        }
+    }
+
+    /** Lets the groups accept commands and messages again, after their deletion was refused. */
+    void undo(Runnable next) {
+        EffectAdminTask open = EffectAdminTask.of(EffectAdminTask.Action.OPEN, "", 0);
+        leaders.sendAll(
+                groups.stream()
+                        .map(group -> new GroupLeaderTaskSender.Request<>(group, open, status -> {}, failure -> {}))
+                        .toList(),
+                leaders.partOf(deadlineNanos, 2),
+                next);
+    }
+
+    DeletionReport report(boolean existed) {
+        Map<String, EffectsStatus> dropped = new TreeMap<>(statuses);
+        dropped.values()
+                .removeIf(status -> status.backlogs().isEmpty()
+                        && status.timers() == 0
+                        && status.parked() == 0
+                        && status.waitingMessages() == 0);
+        return new DeletionReport(existed, dropped, problems);
+    }
+}

@@ -1,0 +1,158 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.membership.LearnerPromoter;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.DivergenceDetector;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Bootstrap;
+import dev.coracle.raft.Bytes;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The membership protocol of a hosted replica, which keeps the group's members in line with its row in the catalogue.
+ * It reacts to events and does not poll.
+ */
+public final class HostedMembershipProtocol implements MembershipProtocol {
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final LeaderRequestRouter route;
+    private final LearnerPromoter promotion;
+    private final World.Worker worker;
+    private final MembershipPlanExecutor changer;
+    private final PreferredLeaderTakeover claim;
+
+    private volatile CatalogueGroupRecord row;
+
+    public HostedMembershipProtocol(
+            CatalogueGroupRecord row,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            Supplier<@Nullable LeaderTaskContext> context,
+            LeaderRequestRouter route,
+            LearnerPromoter promotion,
+            ReplicaChangeReporter reports,
+            World.Worker worker,
+            MemberTiming timing) {
+        this.row = row;
+        this.node = node;
+        this.replica = replica;
+        this.context = context;
+        this.route = route;
+        this.promotion = promotion;
+        this.worker = worker;
+        changer = new MembershipPlanExecutor(this::row, reports, worker, timing);
+        claim = new PreferredLeaderTakeover(route, worker, timing);
+    }
+
+    public CatalogueGroupRecord row() {
+        return row;
+    }
+
+    /**
+     * Configures the Raft node. An initial member of the group bootstraps it if the log is empty. A replica that was
+     * added later never bootstraps, and waits for the leader's log. Such a replica always has a new member ID, even on
+     * the host of an initial member.
+     */
+    @Override
+    public void configure(NodeConfig.Builder config) {
+        if (row.firstMembers().contains(node.id())) {
+            config.bootstrap(row.firstMembers().stream()
+                    .map(id -> new Bootstrap.Peer(id, Bytes.EMPTY))
+                    .toList());
+        }
+        config.groupName(row.name())
+                .shareCommit(true)
+                .fastFailover(true)
+                .heartbeatNotes(
+                        new DivergenceDetector(replica.hash(), node::id, replica::membership, replica.log()).sparse());
+    }
+
+    /** Starts the protocol once the Raft node is running. The preferred leader of a new group begins to campaign. */
+    public void start() {
+        if (row.firstMembers().contains(node.id()) && row.leaderOrder().indexOf(node.id()) == 0) {
+            worker.execute(() -> claim.campaign(Objects.requireNonNull(node.get())));
+        }
+        worker.execute(this::check);
+    }
+
+    /** Returns a future that completes when this replica is a voter. */
+    public CompletableFuture<VoidResult> promoted() {
+        return promotion.promoted();
+    }
+
+    @Override
+    public List<String> warnings() {
+        // Do not warn about the target of a move, which is expected to be a learner for a while.
+        boolean isExpected = row.target() == CatalogueReplicaRecord.hostOf(node.id()) && !promotion.isOverdue();
+        List<String> waiting = row.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
+        return Stream.concat(waiting.stream(), changer.warnings().stream()).toList();
+    }
+
+    @Override
+    public void leaderChanged(long leader) {
+        changer.setLeading(leader == node.id());
+        check();
+    }
+
+    @Override
+    public void membershipChanged() {
+        worker.execute(this::check);
+    }
+
+    /**
+     * Receives the group's current row of the catalogue, and checks the membership if the row has changed. Called on
+     * the root group's worker with each catalogue state.
+     */
+    public void onRow(CatalogueGroupRecord current) {
+        if (!current.equals(row)) {
+            row = current;
+            worker.execute(this::check);
+        }
+    }
+
+    private void check() {
+        LeaderTaskContext local = context.get();
+        if (local == null || node.hasStopped()) {
+            return;
+        }
+        CatalogueGroupRecord current = row;
+        if (current.staying().contains(node.id())) {
+            promotion.membershipChanged(replica.membership().configuration());
+        }
+        changer.check(local);
+        claim.check(local, current.leaderOrder());
+    }
+
+    public boolean leads() {
+        return node.leader() == node.id();
+    }
+
+    /**
+     * Transfers the leadership to the preferred member, or to the next one that can take it. Replies with whether the
+     * leadership moved.
+     */
+    void balance(long deadlineNanos, Reply<Boolean> reply) {
+        LeaderTaskContext local = context.get();
+        if (local == null) {
+            reply.failed(node.notRunning());
+        } else {
+            new PreferredLeaderTransfer(local, route, row.leaderOrder(), deadlineNanos, reply).begin();
+        }
+    }
+}

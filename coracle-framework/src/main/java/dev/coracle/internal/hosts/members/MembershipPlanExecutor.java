@@ -1,0 +1,166 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.membership.MembershipChangeRunner;
+import dev.coracle.internal.membership.RoleChangeTask;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeType;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out a group's {@link MembershipChangePlan} while this replica is the leader, one membership change at a time. Runs on
+ * the replica's worker.
+ */
+final class MembershipPlanExecutor {
+    private final Supplier<CatalogueGroupRecord> row;
+    private final ReplicaChangeReporter reports;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+
+    /** Whether this replica was the last known leader. */
+    private boolean leading;
+
+    /** Whether a change, or the backoff after a failed one, is in progress. The plan is checked again afterward. */
+    private boolean busy;
+
+    /**
+     * The number of consecutive failed membership changes. If several members are to be removed, this count also
+     * selects which one to try next, because one removal may be possible only after another.
+     */
+    private int failures;
+
+    /** The reason why the last change failed, or null if no change is left to make. */
+    private volatile @Nullable String failure;
+
+    MembershipPlanExecutor(Supplier<CatalogueGroupRecord> row, ReplicaChangeReporter reports, World.Worker worker, MemberTiming timing) {
+        this.row = row;
+        this.reports = reports;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    List<String> warnings() {
+        String reason = failure;
+        return reason == null ? List.of() : List.of("the group's members do not follow the hosts yet: " + reason);
+    }
+
+    void setLeading(boolean value) {
+        leading = value;
+    }
+
+    /**
+     * Starts the next membership change if one is needed. Called when the row, the members or the leader may have
+     * changed.
+     */
+    void check(LeaderTaskContext local) {
+        if (busy) {
+            return;
+        }
+        if (leading) {
+            CatalogueGroupRecord current = row.get();
+            MembershipChangePlan plan = MembershipChangePlan.of(
+                    current, local.replica().membership(), local.node().id());
+            reports.add(current, plan);
+            busy = plan.changesMembers();
+        }
+        if (!busy) {
+            failures = 0;
+            failure = null;
+            return;
+        }
+        int turn = failures;
+        long deadlineNanos = timing.requestDeadlineNanos();
+        Reply<VoidResult> reply = ReplyCallbacks.of(
+                done -> worker.execute(() -> resume(local)), reason -> worker.execute(() -> onFailure(local, reason)));
+        local.withMembership(deadlineNanos, reply, members -> change(local, members, turn, deadlineNanos, reply));
+    }
+
+    /**
+     * Makes one membership change. The plan is computed again first, because only at this point is the leader certain
+     * to have applied the changes of earlier leaders.
+     */
+    private void change(
+            LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
+        CatalogueGroupRecord current = row.get();
+        MembershipChangePlan plan =
+                MembershipChangePlan.of(current, members, local.node().id());
+        if (!plan.additions().isEmpty()) {
+            MembershipChangeRunner.addLearner(
+                    local, plan.additions().get(0), members.configuration(), deadlineNanos, reply);
+        } else if (!plan.removals().isEmpty()) {
+            long id = plan.removals().get(Math.floorMod(turn, plan.removals().size()));
+            boolean votes = members.configuration().voters().contains(id);
+            // Make the removal conditional: a learner may be promoted in the meantime, and must then stay.
+            RoleChangeTask removal = new RoleChangeTask(
+                    List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)),
+                    new RoleChangeTask.Expected(
+                            MemberIds.sorted(members.configuration().voters()),
+                            MemberIds.sorted(members.configuration().learners())));
+            afterProof(
+                    local,
+                    votes ? current.replicaOn(current.target()) : null,
+                    deadlineNanos,
+                    reply,
+                    () -> removal.perform(local, deadlineNanos, reply));
+        } else {
+            reply.done(VoidResult.DONE);
+        }
+    }
+
+    /**
+     * Runs {@code next} once the target replica of a move has shown that it keeps up with the log. This avoids removing
+     * a healthy source replica if the target has failed since its promotion.
+     */
+    private void afterProof(
+            LeaderTaskContext local,
+            @Nullable CatalogueReplicaRecord target,
+            long deadlineNanos,
+            Reply<VoidResult> reply,
+            Runnable next) {
+        if (target == null || target.memberId() == local.node().id()) {
+            next.run();
+            return;
+        }
+        long nanos = Math.max(1, (deadlineNanos - timing.nanoTime()) / 2);
+        String address = Objects.requireNonNullElse(local.contacts().addressOf(target.memberId()), "");
+        byte[] request = RpcCalls.awaitAppliedRequest(
+                target.memberId(), local.node().view().commit(), nanos);
+        var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
+                .whenComplete((applied, error) -> {
+                    if (error == null) {
+                        next.run();
+                    } else {
+                        reply.failed(ReplyCallbacks.refused("the new replica on " + MemberIds.nameOf(target.host())
+                                + " does not keep up: " + RpcCalls.text(error)));
+                    }
+                });
+    }
+
+    private void onFailure(LeaderTaskContext local, Failure reason) {
+        failure = reason.text();
+        // Start with a short backoff, since early failures are mostly conflicts with a promotion.
+        long delayNanos = timing.tickNanos() << Math.min(failures++, 4);
+        worker.schedule(() -> resume(local), delayNanos);
+    }
+
+    private void resume(LeaderTaskContext local) {
+        busy = false;
+        check(local);
+    }
+}

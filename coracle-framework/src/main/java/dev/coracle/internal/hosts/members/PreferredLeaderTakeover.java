@@ -1,0 +1,154 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.RoleName;
+import java.util.List;
+
+/**
+ * Makes this replica the leader if it is the preferred one: once after it starts, and once after each change of the
+ * group's hosts. The preferred replica itself requests the transfer, so leadership never moves to a stopped replica. A
+ * leader that is elected or chosen afterward is left alone. Runs on the replica's worker.
+ */
+final class PreferredLeaderTakeover {
+    /**
+     * How long the preferred replica waits before it requests the leadership, in election timeouts. The delay keeps a
+     * host in a crash loop from becoming a leader.
+     */
+    private static final int SETTLE_TIMEOUTS = 2;
+
+    /**
+     * The maximum number of times that the retry delay doubles while this replica's requests for the leadership keep
+     * failing.
+     */
+    private static final int MAX_DOUBLINGS = 4;
+
+    /**
+     * The maximum number of declined leadership transfers before this replica gives up. Attempts are limited because
+     * each one briefly blocks the group's commands.
+     */
+    private static final int MAX_DECLINES = 3;
+
+    /**
+     * How long a new group's first leader keeps campaigning while the other hosts start their replicas, in election
+     * timeouts.
+     */
+    private static final int CAMPAIGN_TIMEOUTS = 5;
+
+    private final LeaderRequestRouter route;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+
+    private List<Long> order = List.of();
+
+    /**
+     * The number of leadership transfers that this replica may still attempt, or 0 if it is not trying to become the
+     * leader.
+     */
+    private int triesLeft;
+
+    private int failures;
+
+    /** Whether an attempt, or the delay before it, is in progress. */
+    private boolean busy;
+
+    PreferredLeaderTakeover(LeaderRequestRouter route, World.Worker worker, MemberTiming timing) {
+        this.route = route;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /**
+     * Campaigns repeatedly until a new group has had an election. One campaign is not enough, because the other hosts
+     * drop vote requests until they have started their replicas of the group.
+     */
+    void campaign(RaftNode node) {
+        campaign(node, timing.nanoTime() + CAMPAIGN_TIMEOUTS * timing.electionNanos(), timing.tickNanos() / 8);
+    }
+
+    private void campaign(RaftNode node, long endNanos, long delayNanos) {
+        NodeView view = node.view();
+        if (view.term() > 1 || view.leader() != RawNode.NONE || endNanos - timing.nanoTime() <= 0) {
+            return;
+        }
+        if (view.role() != RoleName.CANDIDATE && view.applied() >= Math.max(1, view.commit())) {
+            node.campaign(timing.nanoTime() + timing.tickNanos(), ReplyCallbacks.ignored());
+        }
+        worker.schedule(
+                () -> campaign(node, endNanos, Math.min(2 * delayNanos, timing.tickNanos())), Math.max(1, delayNanos));
+    }
+
+    /**
+     * Schedules a request for the leadership if this replica should make one. Called when the preferred leader order,
+     * the members or the leader may have changed.
+     */
+    void check(LeaderTaskContext local, List<Long> currentOrder) {
+        long id = local.node().id();
+        if (!currentOrder.equals(order)) {
+            order = currentOrder;
+            triesLeft = order.indexOf(id) == 0 ? MAX_DECLINES : 0;
+            failures = 0;
+        }
+        if (!busy && mayClaim(local)) {
+            busy = true;
+            long delayNanos = (SETTLE_TIMEOUTS * timing.electionNanos()) << Math.min(failures, MAX_DOUBLINGS);
+            worker.schedule(() -> claim(local, currentOrder), delayNanos);
+        }
+    }
+
+    private boolean mayClaim(LeaderTaskContext local) {
+        return triesLeft > 0
+                && local.replica()
+                        .membership()
+                        .configuration()
+                        .voters()
+                        .contains(local.node().id());
+    }
+
+    private void claim(LeaderTaskContext local, List<Long> settledOrder) {
+        if (!settledOrder.equals(order)) {
+            // The preferred leader order has changed. Wait again, so that leadership transfers that other hosts started
+            // under the old order can finish.
+            busy = false;
+            check(local, order);
+            return;
+        }
+        long id = local.node().id();
+        long leader = local.node().view().leader();
+        if (leader == id) {
+            triesLeft = 0;
+        }
+        if (leader == RawNode.NONE || !mayClaim(local)) {
+            // Stop here. The next leader change, or this replica's promotion, schedules another attempt to become the
+            // leader.
+            busy = false;
+            return;
+        }
+        if (local.commands().hasWrongClock()) {
+            // Retry later: a leader with a wrong clock would immediately hand over again.
+            end(local, settledOrder, 0);
+            return;
+        }
+        Reply<Boolean> reply = ReplyCallbacks.of(
+                moved -> worker.execute(() -> end(local, settledOrder, moved ? MAX_DECLINES : 1)),
+                failure -> worker.execute(() -> end(local, settledOrder, 0)));
+        long deadlineNanos = timing.nanoTime() + 2 * timing.electionNanos();
+        new PreferredLeaderTransfer(local, route, List.of(id), deadlineNanos, reply).begin();
+    }
+
+    private void end(LeaderTaskContext local, List<Long> claimedOrder, int usedTries) {
+        busy = false;
+        if (claimedOrder.equals(order)) {
+            triesLeft = Math.max(0, triesLeft - usedTries);
+            failures++;
+        }
+        check(local, order);
+    }
+}

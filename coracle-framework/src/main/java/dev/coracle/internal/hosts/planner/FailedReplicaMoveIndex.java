@@ -1,0 +1,54 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The failed replica moves that all hosts have reported, indexed by group and by target host. */
+final class FailedReplicaMoveIndex {
+    /**
+     * The number of recent failed moves to one host at which that host is assumed to be faulty. No further replicas are
+     * then moved to it.
+     */
+    private static final int MAX_PER_HOST = 3;
+
+    private final Map<Long, List<FailedReplicaMove>> byGroup;
+    private final Map<Long, List<FailedReplicaMove>> recentByHost;
+
+    FailedReplicaMoveIndex(HostPlacementInfoSet survey) {
+        List<FailedReplicaMove> all = survey.failures();
+        byGroup = all.stream().collect(Collectors.groupingBy(FailedReplicaMove::group));
+        recentByHost = all.stream().filter(FailedReplicaMove::recent).collect(Collectors.groupingBy(FailedReplicaMove::host));
+    }
+
+    /** Returns a group's failed moves, oldest first. */
+    List<FailedReplicaMove> of(CatalogueGroupRecord row) {
+        return byGroup.getOrDefault(row.id(), List.of());
+    }
+
+    /**
+     * Returns 0 if no move of the group to the host has failed, and otherwise a rank that is higher for a more recent
+     * failure.
+     */
+    int rank(CatalogueGroupRecord row, long host) {
+        return of(row).stream().map(FailedReplicaMove::host).toList().lastIndexOf(host) + 1;
+    }
+
+    boolean barsAll(long host) {
+        return recentByHost.getOrDefault(host, List.of()).size() >= MAX_PER_HOST;
+    }
+
+    /** Returns the recent failure that currently prevents moving a group to a host, or null if there is none. */
+    @Nullable
+    FailedReplicaMove barring(CatalogueGroupRecord row, long host) {
+        List<FailedReplicaMove> recent = recentByHost.getOrDefault(host, List.of());
+        for (FailedReplicaMove failure : recent) {
+            if (failure.group() == row.id()) {
+                return failure;
+            }
+        }
+        return barsAll(host) ? recent.get(0) : null;
+    }
+}

@@ -1,0 +1,112 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
+import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
+import dev.coracle.wal.WalOptions;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Computes the free heap and disk space that each host will have after the replica moves that are in progress or
+ * planned. A replica that is leaving a host still uses space there until it is gone. Heap usage is the sum of the
+ * replicas' sizes, because the JVM's own figures include garbage.
+ */
+public final class HostFreeCapacityCalculator {
+    /** The disk space that must stay free: 1.5 times the amount below which the log refuses commands. */
+    public static final long MIN_DISK_BYTES = WalOptions.DEFAULTS.lowSpaceBytes() * 3 / 2;
+
+    public static final int MAX_HEAP_PERCENT = 80;
+
+    private final HostPlacementInfoSet survey;
+    private final Map<Long, Long> usedHeapBytes = new HashMap<>();
+    private final Map<Long, Long> reservedHeapBytes = new HashMap<>();
+    private final Map<Long, Long> reservedDiskBytes = new HashMap<>();
+    private final Map<Long, GroupSize> sizes = new HashMap<>();
+
+    HostFreeCapacityCalculator(CatalogueState state, HostPlacementInfoSet survey) {
+        this.survey = survey;
+        for (CatalogueGroupRecord row : state.groups().values()) {
+            for (long host : row.hosts()) {
+                if (host == row.target()) {
+                    reserve(row, host);
+                } else if (survey.figuresOf(host).restoring().contains(row.id())) {
+                    reservedHeapBytes.merge(host, needed(row, host).heapBytes(), Long::sum);
+                }
+            }
+        }
+    }
+
+    void reserve(CatalogueGroupRecord row, long host) {
+        GroupSize needed = needed(row, host);
+        reservedHeapBytes.merge(host, needed.heapBytes(), Long::sum);
+        reservedDiskBytes.merge(host, needed.bytes(), Long::sum);
+    }
+
+    boolean fits(CatalogueGroupRecord row, long host) {
+        return fitsHeap(row, host) && fitsDisk(row, host);
+    }
+
+    boolean fitsHeap(CatalogueGroupRecord row, long host) {
+        return survey.figuresOf(host).room().heapBytes() == 0
+                || needed(row, host).heapBytes() <= heapLeft(host);
+    }
+
+    private boolean fitsDisk(CatalogueGroupRecord row, long host) {
+        return survey.figuresOf(host).room().freeDiskBytes() < 0
+                || needed(row, host).bytes() <= diskLeft(host);
+    }
+
+    /** Explains why a replica does not fit on a host, with the figures. */
+    String shortage(CatalogueGroupRecord row, long host) {
+        HostRoom room = survey.figuresOf(host).room();
+        GroupSize needed = needed(row, host);
+        boolean ofDisk = !fitsDisk(row, host);
+        long reservedBytes = (ofDisk ? reservedDiskBytes : reservedHeapBytes).getOrDefault(host, 0L);
+        return MemberIds.nameOf(host) + " has no room for "
+                + (ofDisk
+                        ? text(needed.bytes()) + " on its disk: " + text(room.freeDiskBytes()) + " are free, and "
+                                + text(MIN_DISK_BYTES) + " must stay so"
+                        : text(needed.heapBytes()) + " in its heap: its replicas take " + text(replicaHeapBytes(host))
+                                + " of " + text(room.heapBytes()) + ", and the limit is " + MAX_HEAP_PERCENT + " %")
+                + (reservedBytes == 0 ? "" : ", while other replicas bring " + text(reservedBytes));
+    }
+
+    private long heapLeft(long host) {
+        HostRoom room = survey.figuresOf(host).room();
+        return room.heapBytes() / 100 * MAX_HEAP_PERCENT
+                - replicaHeapBytes(host)
+                - reservedHeapBytes.getOrDefault(host, 0L);
+    }
+
+    private long replicaHeapBytes(long host) {
+        return usedHeapBytes.computeIfAbsent(
+                host,
+                id -> survey.figuresOf(id).sizes().values().stream()
+                        .mapToLong(GroupSize::heapBytes)
+                        .sum());
+    }
+
+    private long diskLeft(long host) {
+        return survey.figuresOf(host).room().freeDiskBytes()
+                - MIN_DISK_BYTES
+                - reservedDiskBytes.getOrDefault(host, 0L);
+    }
+
+    /** Returns the part of a replica's size that the host's own figures do not include yet. */
+    private GroupSize needed(CatalogueGroupRecord row, long host) {
+        GroupSize whole = sizes.computeIfAbsent(row.id(), id -> survey.sizeOf(row));
+        GroupSize loaded = survey.figuresOf(host).sizes().getOrDefault(row.id(), new GroupSize(0, 0));
+        HostResourceReport.Arrival arrival = survey.figuresOf(host).arrivals().get(row.id());
+        return new GroupSize(
+                Math.max(0, whole.bytes() - (arrival == null ? loaded.bytes() : arrival.bytes())),
+                Math.max(0, whole.heapBytes() - loaded.heapBytes()));
+    }
+
+    /** Formats a size for messages. */
+    public static String text(long bytes) {
+        return bytes >= 10 << 20 ? (bytes >> 20) + " MiB" : ((bytes + 1023) >> 10) + " KiB";
+    }
+}

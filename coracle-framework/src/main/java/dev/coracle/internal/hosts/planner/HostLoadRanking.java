@@ -1,0 +1,104 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.ReplicaCountsByHost;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+
+/** Counts the replicas and leaders that each host will have, and ranks hosts by load and zone. */
+final class HostLoadRanking {
+
+    private final HostPlacementInfoSet survey;
+    private final String leaderZone;
+    private final Map<ReplicaCountsByHost.Share, Integer> ofTypes;
+    private final Map<Long, Integer> totals = new HashMap<>();
+    private final Map<Long, Integer> leaders;
+    private final Map<Long, Integer> leaving;
+
+    HostLoadRanking(CatalogueState state, HostPlacementInfoSet survey) {
+        this.survey = survey;
+        leaderZone = survey.agreedLeaderZone(state.hosts()).orElse("");
+        ReplicaCountsByHost census = state.groups().census();
+        ofTypes = new HashMap<>(census.staying());
+        leaders = new HashMap<>(census.leaders());
+        leaving = new HashMap<>(census.replicas());
+        ofTypes.forEach((share, count) -> totals.merge(share.host(), count, Integer::sum));
+        leaving.replaceAll((host, all) -> all - replicas(host));
+    }
+
+    /** Returns whether a host has the maximum number of replicas, including those that are leaving. */
+    boolean isFull(long host) {
+        return replicas(host) + leaving.getOrDefault(host, 0) >= CatalogueState.MAX_REPLICAS;
+    }
+
+    /** Adds a group's replicas and leader to the counts, or subtracts them if {@code count} is -1. */
+    void add(String type, Collection<Long> hosts, long leader, int count) {
+        for (long host : hosts) {
+            ofTypes.merge(new ReplicaCountsByHost.Share(host, type), count, Integer::sum);
+            totals.merge(host, count, Integer::sum);
+        }
+        leaders.merge(leader, count, Integer::sum);
+    }
+
+    int replicas(long host, String type) {
+        return ofTypes.getOrDefault(new ReplicaCountsByHost.Share(host, type), 0);
+    }
+
+    int replicas(long host) {
+        return totals.getOrDefault(host, 0);
+    }
+
+    int leaders(long host) {
+        return leaders.getOrDefault(host, 0);
+    }
+
+    /**
+     * Returns how many of a group's replicas would have to move to other zones so that the group keeps its majority
+     * when any one zone fails. A host without a zone counts as its own zone.
+     */
+    int zoneExcess(Collection<Long> hosts, int replicas) {
+        Map<String, Integer> counts = new HashMap<>();
+        hosts.stream()
+                .map(survey::zoneOf)
+                .filter(zone -> !zone.isEmpty())
+                .forEach(zone -> counts.merge(zone, 1, Integer::sum));
+        int dispensable = Math.max(1, (replicas - 1) / 2);
+        return counts.values().stream()
+                .mapToInt(count -> Math.max(0, count - dispensable))
+                .sum();
+    }
+
+    /** Returns an order of hosts by their number of replicas of a type, and then by their total number of replicas. */
+    Comparator<Long> emptiestFirst(String type) {
+        return Comparator.<Long>comparingInt(host -> replicas(host, type))
+                .thenComparingInt(this::replicas)
+                .thenComparingLong(host -> host);
+    }
+
+    /**
+     * Returns whether moving a replica between two hosts improves the balance. The move must even out the replicas of
+     * its group type, or leave those equally balanced and even out the total replica counts. Each such move is a strict
+     * improvement, so rebalancing terminates.
+     */
+    boolean evensOut(String type, long from, long to) {
+        int difference = replicas(from, type) - replicas(to, type);
+        return difference >= 2 || (difference == 1 && replicas(from) - replicas(to) >= 2);
+    }
+
+    boolean isOutsideLeaderZone(long host) {
+        return !leaderZone.isEmpty() && !leaderZone.equals(survey.zoneOf(host));
+    }
+
+    /**
+     * Returns the best leader among the given hosts: preferably in the leader zone, and then with the fewest leaders.
+     */
+    long bestLeader(Collection<Long> hosts) {
+        return hosts.stream()
+                .min(Comparator.comparing(this::isOutsideLeaderZone)
+                        .thenComparingInt(this::leaders)
+                        .thenComparingLong(host -> host))
+                .orElseThrow();
+    }
+}

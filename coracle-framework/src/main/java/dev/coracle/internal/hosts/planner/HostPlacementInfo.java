@@ -1,0 +1,126 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The information that a host reports about itself for placement planning. Later versions may append fields to its
+ * encoding.
+ *
+ * @param zone the host's zone, or the empty string if it has none
+ * @param leaderZone the zone in which the host wants leaders to be, or the empty string for any
+ * @param types the replica count of each group type that the host has, by type name; 0 means a replica on every host
+ * @param shortage the reason why the host cannot take another replica, or the empty string if it can
+ * @param leading the IDs of the groups that the host leads
+ * @param stopped the IDs of the groups whose replicas on the host have stopped
+ * @param declarations the groups that the host's builder declares
+ * @param zones the zones of all hosts, as far as this host knows them
+ * @param failures the moves that the host has undone, shared so that all hosts plan and report consistently
+ */
+public record HostPlacementInfo(
+        long id,
+        String zone,
+        String leaderZone,
+        Map<String, Integer> types,
+        String shortage,
+        Set<Long> leading,
+        Set<Long> stopped,
+        List<GroupDeclaration> declarations,
+        HostResourceReport figures,
+        Map<Long, String> zones,
+        List<FailedReplicaMove> failures) {
+    /** Creates a profile with only the fields that release 4d560711 sends. */
+    public HostPlacementInfo(
+            long id,
+            String zone,
+            String leaderZone,
+            Map<String, Integer> types,
+            String shortage,
+            Set<Long> leading,
+            Set<Long> stopped,
+            List<GroupDeclaration> declarations) {
+        this(
+                id,
+                zone,
+                leaderZone,
+                types,
+                shortage,
+                leading,
+                stopped,
+                declarations,
+                HostResourceReport.UNKNOWN,
+                Map.of(),
+                List.of());
+    }
+
+    public HostPlacementInfo with(Map<Long, String> knownZones, List<FailedReplicaMove> knownFailures) {
+        return new HostPlacementInfo(
+                id,
+                zone,
+                leaderZone,
+                types,
+                shortage,
+                leading,
+                stopped,
+                declarations,
+                figures,
+                knownZones,
+                knownFailures);
+    }
+
+    public byte[] encode() {
+        ByteWriter out = new ByteWriter().int64(id).text(zone).text(leaderZone).int32(types.size());
+        new TreeMap<>(types).forEach((type, replicas) -> out.text(type).int32(replicas));
+        out.text(shortage)
+                .ids(new TreeSet<>(leading))
+                .ids(new TreeSet<>(stopped))
+                .list(declarations, GroupDeclaration::write);
+        figures.write(out);
+        return writeZones(zones, out).list(failures, FailedReplicaMove::write).toByteArray();
+    }
+
+    public static HostPlacementInfo decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        long id = in.int64("id");
+        String zone = in.text("zone");
+        String leaderZone = in.text("leaderZone");
+        Map<String, Integer> types = new TreeMap<>();
+        for (int i = in.count("types", 2 * Integer.BYTES); i > 0; i--) {
+            types.put(in.text("type"), in.int32("replicas"));
+        }
+        try {
+            return new HostPlacementInfo(
+                    id,
+                    zone,
+                    leaderZone,
+                    types,
+                    in.text("shortage"),
+                    Set.copyOf(in.ids("leading")),
+                    Set.copyOf(in.ids("stopped")),
+                    in.list("declarations", GroupDeclaration::read),
+                    in.hasMore() ? HostResourceReport.read(in) : HostResourceReport.UNKNOWN,
+                    readZones(in),
+                    in.hasMore() ? in.list("failures", FailedReplicaMove::read) : List.of());
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException("declarations", String.valueOf(e.getMessage()));
+        }
+    }
+
+    public static ByteWriter writeZones(Map<Long, String> zones, ByteWriter out) {
+        return out.list(
+                new TreeMap<>(zones).entrySet(),
+                (entry, each) -> each.int64(entry.getKey()).text(entry.getValue()));
+    }
+
+    /** Reads the zones of all hosts. Returns an empty map if the input has ended, as that of an older host does. */
+    public static Map<Long, String> readZones(ByteReader all) throws MalformedException {
+        return all.hasMore() ? all.map("zones", in -> in.int64("host"), in -> in.text("zone")) : Map.of();
+    }
+}

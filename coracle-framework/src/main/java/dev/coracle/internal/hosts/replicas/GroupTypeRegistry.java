@@ -1,0 +1,32 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The group types and group declarations that were configured on a host's builder. */
+public interface GroupTypeRegistry {
+    /** Returns the settings for starting each declared group's replica, by group name. */
+    Map<String, ReplicaStartSettings> plans();
+
+    /**
+     * Returns the settings for starting a replica of a group that this host does not declare, or null if this host
+     * lacks the group's type. Called on the root group's worker.
+     */
+    @Nullable
+    ReplicaStartSettings planFor(CatalogueGroupRecord row);
+
+    /** Returns the traits of a type, or null if this host does not have the type. */
+    @Nullable
+    ImmutableGroupProperties traitsOf(String type);
+
+    /** Returns the replica count of each type, by type name; 0 means a replica on every host. */
+    Map<String, Integer> replicas();
+
+    /** Returns whether a type was registered for groups that are created at run time. */
+    boolean isRegistered(String type);
+
+    /** Returns whether any group type can produce effects, which are outgoing events, messages and timers. */
+    boolean hasEffects();
+}

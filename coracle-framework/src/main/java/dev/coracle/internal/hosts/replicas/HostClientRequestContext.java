@@ -1,0 +1,33 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.Member;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestSubmitterContext;
+import org.jspecify.annotations.Nullable;
+
+/** The {@link RequestSubmitterContext} of a host's own client for one group. */
+record HostClientRequestContext(LeaderRequestRouter route, ReplicaSlot slot, RaftNodeHolder host) implements RequestSubmitterContext {
+    @Override
+    public <T extends @Nullable Object> RequestPromise<T> newPromise() {
+        return slot.threads().callbacks().newPromise();
+    }
+
+    @Override
+    public @Nullable Member leader(long id) {
+        GroupEngine<?, ?, ?> local = slot.running();
+        return local == null ? null : local.view().leader(id);
+    }
+
+    @Override
+    public boolean isHosted() {
+        return true;
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return host.failure();
+    }
+}

@@ -1,0 +1,76 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.node.Reply;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+
+/**
+ * The version requirements of a hosted group. The root group's required version applies to all groups, and the
+ * catalogue determines whether a group's state machines are on disk.
+ *
+ * @param rootGate raises the root group's required version
+ */
+record HostedGroupVersionRequirements(CompatibilityVersion own, GroupVersions hosts, CommandVersionGate rootGate)
+        implements GroupVersions, RequireVersionTask.Leader {
+    @Override
+    public CompatibilityVersion required() {
+        return hosts.required().max(CompatibilityVersion.ofHosts(own.onDisk()));
+    }
+
+    @Override
+    public int lowestApplicationVersion() {
+        return hosts.lowestApplicationVersion();
+    }
+
+    /**
+     * Returns true. The other members' versions matter only if on-disk and in-memory state machines can be mixed, which
+     * never happens in a hosted group.
+     */
+    @Override
+    public boolean isMajorityKnown() {
+        return true;
+    }
+
+    @Override
+    public OptionalLong anyOnHeap() {
+        return OptionalLong.empty();
+    }
+
+    /**
+     * Runs {@code send} if all hosts support the needed version, and otherwise fails the reply. No check is made if the
+     * version is so old that every host supports it.
+     */
+    @Override
+    public void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+        if (CompatibilityVersion.ofHosts(false).covers(needed)) {
+            send.run();
+        } else {
+            hosts.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
+        }
+    }
+
+    @Override
+    public void require(
+            CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
+        if (needed.hasCheckpointsUnlike(own)) {
+            reply.failed(ReplyCallbacks.refused(
+                    "the command needs " + needed + ", and the group has " + own.shortOf(needed)));
+        } else {
+            CompatibilityVersion ofHosts = new CompatibilityVersion(needed.level(), false, needed.application());
+            rootGate.pass(ofHosts, deadlineNanos, reply, () -> reply.done(VoidResult.DONE));
+        }
+    }
+
+    @Override
+    public void askFounders(Consumer<Optional<CompatibilityVersion>> next) {
+        hosts.askFounders(next);
+    }
+}

@@ -1,0 +1,71 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.effects.leader.MessageRecipientLookup;
+import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.node.Reply;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Resolves a host's groups as the recipients of each other's messages. Thread-safe. */
+final class HostedMessageRecipientLookup implements MessageRecipientLookup {
+    private final Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes;
+    private final LongSupplier clusterId;
+    private final GroupTypeRegistry types;
+    private final CatalogueEditor editor;
+    private final BooleanSupplier mayDelete;
+
+    /** The latest catalogue state that the host's replicas have been updated to. */
+    private volatile CatalogueState catalogue = CatalogueState.EMPTY;
+
+    HostedMessageRecipientLookup(
+            Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes,
+            LongSupplier clusterId,
+            GroupTypeRegistry types,
+            CatalogueEditor editor,
+            BooleanSupplier mayDelete) {
+        this.routes = routes;
+        this.clusterId = clusterId;
+        this.types = types;
+        this.editor = editor;
+        this.mayDelete = mayDelete;
+    }
+
+    void follow(CatalogueState state) {
+        catalogue = state;
+    }
+
+    @Override
+    public long clusterId() {
+        return clusterId.getAsLong();
+    }
+
+    @Override
+    public CatalogueState catalogue() {
+        return catalogue;
+    }
+
+    @Override
+    public void catchUp(Reply<CatalogueState> reply) {
+        editor.catchUp(editor.timing().nanoTime() + editor.timing().electionNanos(), reply);
+    }
+
+    @Override
+    public boolean mayBeDeleted() {
+        return mayDelete.getAsBoolean();
+    }
+
+    @Override
+    public boolean isCreatedAtRunTime(String group, String type) {
+        return !types.plans().containsKey(group) && (type.isEmpty() || types.isRegistered(type));
+    }
+
+    @Override
+    public @Nullable LeaderRequestRouter routeTo(CatalogueGroupRecord group) {
+        return routes.apply(group);
+    }
+}

@@ -1,0 +1,106 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.StopReason;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.state.ReplicaSizeTracker;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.ConfState;
+import dev.coracle.wal.WalOptions;
+import java.io.IOException;
+
+/**
+ * Aborts a replica that is being moved to this host if it is about to fill the heap or the disk. Thread-safe.
+ *
+ * <p>The guard is switched off, and its {@link ReplicaLoadingMarkerFile} is durably deleted, before the replica applies the
+ * entry that adds it to the group. The replica cannot vote before that, so aborting it never costs the group its
+ * majority.
+ */
+final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener {
+    /** The stop cause of a replica that was aborted for lack of heap or disk space. */
+    static final class NoRoomException extends StorageException {
+        private static final long serialVersionUID = 1L;
+
+        NoRoomException(String reason) {
+            super(reason);
+        }
+    }
+
+    private final long memberId;
+    private final MemberLifecycle lifecycle;
+    private final HeapGauge heap;
+    private final SharedReplicaFiles files;
+    private final ReplicaLoadingMarkerFile mark;
+    private final boolean watchesHeap;
+    private volatile boolean ended;
+
+    /** Whether the marker file has been created. Used only on the applier thread. */
+    private boolean marked;
+
+    IncomingReplicaCapacityGuard(
+            CatalogueReplicaRecord replica, boolean onDisk, MemberLifecycle lifecycle, HeapGauge heap, SharedReplicaFiles files) {
+        this.lifecycle = lifecycle;
+        this.heap = heap;
+        this.files = files;
+        memberId = replica.memberId();
+        mark = files.loadingMark(replica.key());
+        watchesHeap = !onDisk && heap.maxBytes() > 0;
+    }
+
+    /** Returns whether a replica that is about to start still has to load its group's state, and so needs a guard. */
+    static boolean isNeeded(CatalogueGroupRecord row, CatalogueReplicaRecord replica, SharedReplicaFiles files) {
+        return row.assignment() != null
+                && !row.firstMembers().contains(replica.memberId())
+                && ((row.isMoving(replica.host()) && files.extent(replica.key()).lastIndex() == 0)
+                        || files.loadingMark(replica.key()).exists());
+    }
+
+    /** Aborts the replica if disk space runs so low that the other groups might soon have to refuse commands. */
+    void checkDisk() {
+        long freeBytes = ended ? -1 : files.usableBytes();
+        if (freeBytes >= 0 && freeBytes < (HostFreeCapacityCalculator.MIN_DISK_BYTES + WalOptions.DEFAULTS.lowSpaceBytes()) / 2) {
+            var unused = giveUp("only " + HostFreeCapacityCalculator.text(freeBytes) + " of its host's disk were left");
+        }
+    }
+
+    @Override
+    public void beforeGrowth() {
+        if (ended || !watchesHeap) {
+            return;
+        }
+        if (!marked) {
+            marked = true;
+            try {
+                mark.set();
+            } catch (IOException e) {
+                throw giveUp("no file can be created in " + mark.directory());
+            }
+        }
+        if (heap.isFull()) {
+            throw giveUp("it took its host's heap of " + HostFreeCapacityCalculator.text(heap.maxBytes()) + " above "
+                    + HostFreeCapacityCalculator.MAX_HEAP_PERCENT + " %");
+        }
+    }
+
+    @Override
+    public void beforeConfiguration(ConfState configuration) {
+        if (!ended && configuration.contains(memberId)) {
+            beforeGrowth();
+            try {
+                mark.clear();
+            } catch (IOException e) {
+                throw giveUp("no file can be deleted in " + mark.directory());
+            }
+            ended = true;
+        }
+    }
+
+    /** Stops the replica, and returns an exception to throw in order to interrupt its state machine. */
+    private RuntimeException giveUp(String reason) {
+        String text = "the new replica was given up, since " + reason;
+        lifecycle.stop(new StopReason(StopReason.Kind.FAILED, text, new NoRoomException(text)));
+        return new IllegalStateException(text);
+    }
+}

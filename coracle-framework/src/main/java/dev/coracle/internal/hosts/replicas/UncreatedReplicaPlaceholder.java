@@ -1,0 +1,52 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.RaftException;
+import dev.coracle.StateMachine;
+import dev.coracle.StopReason;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.node.Failure;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A placeholder for a hosted replica whose group has not been created yet. Thread-safe. */
+public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
+    private final Supplier<String> whyNotRunning;
+    private final GroupEngine<?, ?, ?> root;
+    private final CompletableFuture<GroupEngine<C, R, S>> started;
+    private final CompletableFuture<StopReason> stopped;
+
+    @SuppressWarnings("unchecked") // The cast is safe, because the caller has checked the group's type.
+    public UncreatedReplicaPlaceholder(
+            CompletableFuture<GroupEngine<?, ?, ?>> running,
+            Supplier<String> whyNotRunning,
+            GroupEngine<?, ?, ?> root) {
+        this.whyNotRunning = whyNotRunning;
+        this.root = root;
+        started = running.thenApply(engine -> (GroupEngine<C, R, S>) engine);
+        stopped = started.thenCompose(GroupEngine::stopped).applyToEither(root.stopped(), reason -> reason);
+    }
+
+    /** Returns the replica, or null until it has started. */
+    public @Nullable GroupEngine<C, R, S> engine() {
+        return started.getNow(null);
+    }
+
+    /** Returns the host's root group, which provides the services that all groups on the host share. */
+    public GroupEngine<?, ?, ?> root() {
+        return root;
+    }
+
+    public CompletableFuture<StopReason> stopped() {
+        return stopped.copy();
+    }
+
+    public RaftException notRunning() {
+        return root.requests()
+                .exception(
+                        root.node().hasStopped()
+                                ? root.node().notRunning()
+                                : ReplyCallbacks.failure(Failure.Kind.NO_LEADER, whyNotRunning.get()));
+    }
+}

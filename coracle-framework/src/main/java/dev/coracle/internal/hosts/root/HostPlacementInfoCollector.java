@@ -1,0 +1,170 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.hosts.planner.HostPlacementInfo;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.Membership;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Collects the placement profiles of all hosts. It does not wait for a host that has recently failed to respond. Used
+ * only on the root group's worker, except for {@link #answer}.
+ */
+public final class HostPlacementInfoCollector {
+    private final long ownId;
+    private final Supplier<HostPlacementInfo> own;
+
+    /** Takes snapshots that refine this host's size estimates. Its argument is the deadline. */
+    private final LongConsumer refineSizes;
+
+    private final ReplicaMoveMonitor watch;
+    private final Supplier<Membership> membership;
+    private final GroupAddressBook contacts;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+    private final Duration timeout;
+
+    /** The time of the last failed call, for each host that has not responded since. */
+    private final Map<Long, Long> silentNanos = new HashMap<>();
+
+    /** The unresponsive hosts that are being probed in the background. */
+    private final Set<Long> probed = new HashSet<>();
+
+    private final Set<Long> older = new HashSet<>();
+
+    /**
+     * The known zones, by host ID. Requests and responses carry them, so that every host knows the zone of an
+     * unreachable one.
+     */
+    private final Map<Long, String> zones = new ConcurrentHashMap<>();
+
+    HostPlacementInfoCollector(
+            long ownId,
+            Supplier<HostPlacementInfo> own,
+            LongConsumer refineSizes,
+            ReplicaMoveMonitor watch,
+            Supplier<Membership> membership,
+            GroupAddressBook contacts,
+            Caller caller,
+            World.Worker worker,
+            MemberTiming timing) {
+        this.ownId = ownId;
+        this.own = own;
+        this.refineSizes = refineSizes;
+        this.watch = watch;
+        this.membership = membership;
+        this.contacts = contacts;
+        this.caller = caller;
+        this.worker = worker;
+        this.timing = timing;
+        timeout = Duration.ofNanos(Math.min(2 * timing.electionNanos(), timing.requestNanos() / 2));
+    }
+
+    /**
+     * Returns this host's placement profile in response to another host's request. The request is empty if it comes
+     * from release 4d560711.
+     */
+    public HostPlacementInfo answer(ByteReader request) throws MalformedException {
+        // Ignore this flag, with which release 9e2ff4b3 requests a garbage collection.
+        var unused = request.hasMore() && request.bool("exact");
+        zones.putAll(HostPlacementInfo.readZones(request));
+        zones.keySet().retainAll(membership.get().table().members().keySet());
+        return ownProfile(request.hasMore() && request.bool("refine"));
+    }
+
+    private HostPlacementInfo ownProfile(boolean refine) {
+        if (refine) {
+            refineSizes.accept(timing.nanoTime() + timing.electionNanos());
+        }
+        return own.get().with(Map.copyOf(zones), watch.failures());
+    }
+
+    /** Collects the profiles of all hosts, and passes them to {@code next} on the worker. */
+    void ask(Consumer<HostPlacementInfoSet> next) {
+        ask(false, next);
+    }
+
+    /**
+     * Collects the profiles of all hosts, and passes them to {@code next} on the worker.
+     *
+     * @param refine whether the hosts should take snapshots of their replicas, so that later profiles have more exact
+     *     size estimates
+     */
+    void ask(boolean refine, Consumer<HostPlacementInfoSet> next) {
+        List<Long> members = List.copyOf(membership.get().table().members().keySet());
+        silentNanos.keySet().retainAll(members);
+        older.retainAll(members);
+        Map<Long, HostPlacementInfo> profiles = new TreeMap<>();
+        List<CompletableFuture<?>> awaited = new ArrayList<>();
+        for (long id : members) {
+            Long failedNanos = silentNanos.get(id);
+            if (failedNanos == null || timing.nanoTime() - failedNanos > 2 * timeout.toNanos()) {
+                awaited.add(ask(id, refine, profiles));
+            } else if (probed.add(id)) {
+                var unused = ask(id, false, profiles).thenRun(() -> probed.remove(id));
+            }
+        }
+        var unused = CompletableFuture.allOf(awaited.toArray(CompletableFuture<?>[]::new))
+                .thenRun(() -> worker.execute(() -> {
+                    profiles.put(ownId, ownProfile(refine));
+                    Map<Long, String> known = new HashMap<>(zones);
+                    profiles.values().forEach(profile -> profile.zones().forEach(known::putIfAbsent));
+                    profiles.forEach((id, profile) -> known.put(id, profile.zone()));
+                    known.keySet().retainAll(members);
+                    zones.putAll(known);
+                    zones.keySet().retainAll(members);
+                    next.accept(new HostPlacementInfoSet(members, Map.copyOf(profiles), known, Set.copyOf(older)));
+                }));
+    }
+
+    private CompletableFuture<VoidResult> ask(long id, boolean refine, Map<Long, HostPlacementInfo> profiles) {
+        if (id == ownId) {
+            return CompletableFuture.completedFuture(VoidResult.DONE);
+        }
+        String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
+        byte[] request = HostPlacementInfo.writeZones(zones, new ByteWriter().bool(false))
+                .bool(refine)
+                .toByteArray();
+        return RpcCalls.send(caller, 0, address, CallKind.HOST_PROFILE, request, timeout)
+                .thenApply(RpcCalls.decoding(address, HostPlacementInfo::decode))
+                .handleAsync(
+                        (profile, error) -> {
+                            if (error != null && RpcCalls.isUnknownKind(CallKind.HOST_PROFILE, RpcCalls.text(error))) {
+                                older.add(id);
+                            } else {
+                                older.remove(id);
+                            }
+                            if (error == null && profile.id() == id) {
+                                silentNanos.remove(id);
+                                profiles.put(id, profile);
+                            } else {
+                                silentNanos.put(id, timing.nanoTime());
+                            }
+                            return VoidResult.DONE;
+                        },
+                        worker::execute);
+    }
+}

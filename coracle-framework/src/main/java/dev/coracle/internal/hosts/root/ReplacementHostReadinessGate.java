@@ -1,0 +1,204 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.internal.status.WarningClassifier;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.text.Phrase;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * Keeps a newly joined host unready until all groups have replaced the replicas that they had on lost hosts, even if
+ * the replacements go to other hosts. The wait is recorded in the data directory, so that it continues after a restart.
+ *
+ * <p>A group is ignored after a while if it has no working leader although all its remaining hosts respond, because
+ * such a group cannot replace a replica. Runs on the root group's worker, except for {@link #unreadyReason}.
+ */
+public final class ReplacementHostReadinessGate {
+
+    private static final int FEWEST_VOTERS_WITH_A_SPARE = 3;
+
+    private final long replaced;
+    private final Supplier<Membership> membership;
+    private final HostPlacementServices placement;
+    private final ReplicaReportCollector survey;
+    private final DataDirectory directory;
+    private final MemberResources resources;
+    private final long patienceNanos;
+
+    /** The time since which each stuck group has had no working leader, by group ID. */
+    private Map<Long, Long> stuckNanos = Map.of();
+
+    private volatile String reason = "it has not yet asked whether groups have lost replicas";
+
+    /**
+     * Creates the readiness check of a host.
+     *
+     * @param replaced the ID of the host that this host was configured to replace, or 0
+     */
+    public ReplacementHostReadinessGate(
+            long replaced,
+            Supplier<Membership> membership,
+            HostPlacementServices placement,
+            ReplicaReportCollector survey,
+            DataDirectory directory,
+            MemberResources resources,
+            long patienceNanos) {
+        this.replaced = replaced;
+        this.membership = membership;
+        this.placement = placement;
+        this.survey = survey;
+        this.directory = directory;
+        this.resources = resources;
+        this.patienceNanos = patienceNanos;
+    }
+
+    /** Returns why the host is still waiting, or the empty string if it is not. */
+    public String unreadyReason() {
+        if (awaitsVote()) {
+            return "it does not vote yet, and so has no replicas";
+        }
+        return directory.awaitsCopies() && hasLostHosts() ? reason : "";
+    }
+
+    private boolean awaitsVote() {
+        return directory.awaitsVote() && !placement.catalogue().hosts().contains(survey.host());
+    }
+
+    private boolean hasLostHosts() {
+        return replaced != 0 || !membership.get().table().removed().isEmpty();
+    }
+
+    /** Polls the other hosts until all groups have replaced their replicas on lost hosts. */
+    public void watch() {
+        if (directory.member().state() == ClusterIdentityFile.State.JOINING || awaitsVote()) {
+            resources.worker.schedule(this::watch, resources.timing.tickNanos());
+        } else if (directory.awaitsCopies() && hasLostHosts()) {
+            var unused = survey.ask(remainingHosts(), GroupAddressBook.TIMEOUT)
+                    .thenAccept(answers -> resources.worker.execute(() -> judge(answers)));
+        } else if (directory.awaitsCopies()) {
+            end();
+        }
+    }
+
+    private List<Long> remainingHosts() {
+        return membership.get().table().members().keySet().stream()
+                .filter(id -> id != replaced)
+                .toList();
+    }
+
+    private void judge(ReplicaReportCollector.Answers answers) {
+        CatalogueState state = placement.catalogue();
+        List<Long> remaining = remainingHosts();
+        long nowNanos = resources.timing.nanoTime();
+        Map<Long, Long> stuck = new HashMap<>();
+        List<CatalogueGroupRecord> awaited = new ArrayList<>();
+        for (CatalogueGroupRecord row : state.groups().values()) {
+            Map<Long, ReplicaReport> reports = answers.of(row);
+            if (!isWhole(row, reports, remaining, state.hosts().size())) {
+                if (!hasWorkingLeader(reports)
+                        && row.hosts().stream().filter(remaining::contains).allMatch(answers.hosts()::containsKey)) {
+                    stuck.put(row.id(), stuckNanos.getOrDefault(row.id(), nowNanos));
+                }
+                if (nowNanos - stuck.getOrDefault(row.id(), nowNanos) < patienceNanos) {
+                    awaited.add(row);
+                }
+            }
+        }
+        stuckNanos = stuck;
+        if (awaited.isEmpty()) {
+            end();
+        } else {
+            explain(awaited);
+        }
+    }
+
+    private static boolean isWhole(
+            CatalogueGroupRecord row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
+        // The catalogue lists a lost replica until its group has completely removed it. If none is listed, the group's
+        // configuration, even a joint one, no longer needs a lost host.
+        boolean listsLostHost = !remaining.containsAll(row.hosts());
+        List<List<Long>> views = reports.entrySet().stream()
+                .filter(each -> each.getValue().status().leader() != 0
+                        && each.getValue().status().voters().contains(each.getKey()))
+                .map(each -> each.getValue().status().voters())
+                .toList();
+        ReplicaAssignment assignment = row.assignment();
+        if (assignment == null) {
+            // A group that runs on every host removes its lost voter only when all hosts vote, which never happens if a
+            // host lacks the group's type. So also accept a group that can already survive another failure.
+            return !listsLostHost
+                    || votingHosts < FEWEST_VOTERS_WITH_A_SPARE
+                    || (!views.isEmpty()
+                            && views.stream().allMatch(voters -> count(voters, remaining) - 1 > voters.size() / 2));
+        }
+        int wanted = Math.min(assignment.replicas(), votingHosts);
+        return !listsLostHost
+                && (views.isEmpty()
+                        ? row.target() == 0 && row.staying().size() >= wanted
+                        : views.stream().allMatch(voters -> count(voters, remaining) >= wanted));
+    }
+
+    private static long count(List<Long> voters, List<Long> hosts) {
+        return voters.stream().filter(hosts::contains).count();
+    }
+
+    private static boolean hasWorkingLeader(Map<Long, ReplicaReport> reports) {
+        return reports.entrySet().stream()
+                .anyMatch(each -> each.getValue().status().leader() == each.getKey()
+                        && !WarningClassifier.hangs(each.getValue().status().warnings()));
+    }
+
+    private void explain(List<CatalogueGroupRecord> awaited) {
+        CatalogueGroupRecord row =
+                awaited.stream().filter(each -> each.target() != 0).findFirst().orElse(awaited.get(0));
+        String name = '"' + row.name() + '"';
+        // Keep this prefix. When the `can-stop` command sees it, it evaluates each group instead of treating the whole
+        // host as unready.
+        String lack = Phrase.REPLICA.words() + name + ", or one on another host, must first replace a lost one"
+                + (awaited.size() > 1 ? ", as in " + (awaited.size() - 1) + " more groups" : "") + ": ";
+        String otherwise = "`cluster groups` and `cluster placement` show what it waits for";
+        if (row.target() != 0) {
+            waitFor(lack + MemberIds.nameOf(row.target()) + " is receiving it");
+        } else {
+            if (!reason.startsWith(lack)) {
+                reason = lack + otherwise;
+            }
+            placement
+                    .mover()
+                    .status(ReplyCallbacks.of(
+                            status -> waitFor(lack
+                                    + status.obstacles().stream()
+                                            .filter(text -> text.contains(name))
+                                            .findFirst()
+                                            .orElse(otherwise)),
+                            failure -> waitFor(lack + otherwise)));
+        }
+    }
+
+    private void waitFor(String text) {
+        reason = text;
+        resources.worker.schedule(this::watch, resources.timing.electionNanos());
+    }
+
+    private void end() {
+        try {
+            directory.setAwaitsCopies(false);
+        } catch (StorageException e) {
+            resources.lifecycle.fail(e);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.ReplicaReport;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
+
+/**
+ * Collects the replica reports of several hosts, using a call that all releases support. Thread-safe.
+ *
+ * @param own supplies this host's reports by the given deadline
+ */
+public record ReplicaReportCollector(
+        long host,
+        LongFunction<CompletableFuture<List<ReplicaReport>>> own,
+        GroupAddressBook contacts,
+        Caller caller,
+        MemberTiming timing) {
+
+    /** The reports of the hosts that responded, by host ID and then by the group's cluster ID. */
+    public record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {
+
+        /** Returns the reports for one group, by host ID. */
+        public Map<Long, ReplicaReport> of(CatalogueGroupRecord row) {
+            Map<Long, ReplicaReport> found = new TreeMap<>();
+            hosts.forEach((id, reports) ->
+                    Optional.ofNullable(reports.get(row.clusterId())).ifPresent(report -> found.put(id, report)));
+            return found;
+        }
+    }
+
+    /** Asks the given hosts for their reports. The future completes within the timeout, and never fails. */
+    public CompletableFuture<Answers> ask(List<Long> hosts, Duration timeout) {
+        Map<Long, Map<Long, ReplicaReport>> answers = new ConcurrentHashMap<>();
+        return CompletableFuture.allOf(hosts.stream()
+                        .map(id -> ask(id, timeout).thenAccept(reports -> answers.put(id, byClusterId(reports))))
+                        .toArray(CompletableFuture<?>[]::new))
+                .handle((all, someAreSilent) -> new Answers(answers));
+    }
+
+    private CompletableFuture<List<ReplicaReport>> ask(long id, Duration timeout) {
+        return id == host
+                ? own.apply(timing.nanoTime() + timeout.toNanos())
+                : HostStatusCall.ask(caller, 0, id, Objects.requireNonNullElse(contacts.addressOf(id), ""), timeout)
+                        .thenApply(HostStatusCall.Content::replicas);
+    }
+
+    private static Map<Long, ReplicaReport> byClusterId(List<ReplicaReport> reports) {
+        Map<Long, ReplicaReport> found = new HashMap<>();
+        reports.forEach(report -> found.put(report.status().clusterId(), report));
+        return found;
+    }
+}

@@ -1,0 +1,139 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.Caller;
+import dev.coracle.GroupStatus;
+import dev.coracle.World;
+import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.status.HostStatusCall;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Asks the root group's voters which group types they have. Those voters are all initial members of a new group, so it
+ * can elect a leader only if a majority of them has its type.
+ */
+public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
+    /**
+     * The prefix of the error message for a replica whose group type the host does not have. It must not change,
+     * because this text is the only way to recognize that error in the status of an older host.
+     */
+    public static final String MISSING_TYPE = "this host has no type";
+
+    /**
+     * The voters' responses to the question of which group types they have.
+     *
+     * @param types the types of each voter that responded, by host ID
+     */
+    private record Answers(List<Long> voters, Map<Long, Set<String>> types) {
+        boolean majorityHas(String type) {
+            return types.values().stream().filter(known -> known.contains(type)).count() > voters.size() / 2;
+        }
+
+        /** Returns the voters that responded and do not have the type. */
+        List<Long> lacking(String type) {
+            return voters.stream()
+                    .filter(voter -> !types.getOrDefault(voter, Set.of(type)).contains(type))
+                    .toList();
+        }
+    }
+
+    private final long host;
+    private final GroupAddressBook contacts;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final Duration timeout;
+
+    SupportedGroupTypesQuery(long host, GroupAddressBook contacts, Caller caller, World.Worker worker, MemberTiming timing) {
+        this.host = host;
+        this.contacts = contacts;
+        this.caller = caller;
+        this.worker = worker;
+        timeout = Duration.ofNanos(timing.requestNanos());
+    }
+
+    @Override
+    public void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next) {
+        Set<String> types = missing.declarations().stream()
+                .map(declared -> declared.traits().type())
+                .collect(Collectors.toSet());
+        var unused = ask(state.hosts(), types).thenAccept(answers -> next.accept(draft(missing, answers)));
+    }
+
+    private static Draft draft(CatalogueCommand.Declare missing, Answers answers) {
+        List<GroupDeclaration> possible = new ArrayList<>();
+        Map<String, List<Long>> lacking = new TreeMap<>();
+        for (GroupDeclaration declared : missing.declarations()) {
+            String type = declared.traits().type();
+            if (answers.majorityHas(type)) {
+                possible.add(declared);
+            } else if (!answers.lacking(type).isEmpty()) {
+                lacking.put(type, answers.lacking(type));
+            }
+        }
+        return new Draft(
+                possible.isEmpty() ? null : new CatalogueCommand.Declare(possible, missing.seed()),
+                lacking,
+                "too few hosts answer",
+                false);
+    }
+
+    /**
+     * Asks the voters for their types. The future completes on the worker when a majority has all wanted types, or all
+     * voters have responded or failed. Called on the worker.
+     *
+     * @param wanted the types to look for, all of which this host has
+     */
+    private CompletableFuture<Answers> ask(List<Long> voters, Set<String> wanted) {
+        CompletableFuture<Answers> result = new CompletableFuture<>();
+        Map<Long, Set<String>> types = new HashMap<>();
+        Set<Long> pending = new HashSet<>(voters);
+        for (long voter : voters) {
+            CompletableFuture<Set<String>> answer =
+                    voter == host ? CompletableFuture.completedFuture(wanted) : typesOf(voter);
+            var unused = answer.whenComplete((known, failure) -> worker.execute(() -> {
+                pending.remove(voter);
+                if (failure == null) {
+                    types.put(voter, known);
+                }
+                Answers answers = new Answers(voters, Map.copyOf(types));
+                if (pending.isEmpty() || wanted.stream().allMatch(answers::majorityHas)) {
+                    result.complete(answers);
+                }
+            }));
+        }
+        return result;
+    }
+
+    private CompletableFuture<Set<String>> typesOf(long voter) {
+        return HostStatusCall.ask(caller, 0, voter, Objects.requireNonNullElse(contacts.addressOf(voter), ""), timeout)
+                .thenApply(reply -> reply.status().groups().stream()
+                        .filter(group -> provesType(group))
+                        .map(GroupStatus::type)
+                        .collect(Collectors.toSet()));
+    }
+
+    /**
+     * Returns whether a group's status proves that the reporting host has the group's type. Being listed is no proof,
+     * because a host also lists groups whose type it lacks. A group without a cluster ID is proof, because only a host
+     * that declares a group lists it before it exists.
+     */
+    private static boolean provesType(GroupStatus group) {
+        return group.clusterId() == 0
+                || (group.state() != GroupStatus.State.STARTING
+                        && !group.problem().orElse("").contains(MISSING_TYPE));
+    }
+}

@@ -1,0 +1,100 @@
+package dev.coracle.internal.local;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.StateMachine;
+import dev.coracle.internal.checkpoint.CheckpointDirectories;
+import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
+import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.internal.state.StateMachineSnapshotter;
+import dev.coracle.node.Disk;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.SnapshotMetadata;
+import dev.coracle.wal.FileSnapshotStore;
+import java.io.IOException;
+import java.nio.file.Path;
+
+/**
+ * A member's snapshot store and log. The log is opened only once the member is allowed to run.
+ *
+ * @param snapshots the snapshots in the form that the node reads and writes
+ * @param streams the same snapshots as self-contained streams, which are sent to other members, received and backed up
+ * @param machine writes and restores the state machine's snapshots
+ * @param ending a handle that prevents further changes to checkpoints when it is closed. It must be closed before the
+ *     data directory is unlocked
+ */
+public record MemberLogAndSnapshotStores(
+        SnapshotStore snapshots,
+        SnapshotStore streams,
+        StateMachineSnapshotter machine,
+        LogOpener log,
+        AutoCloseable ending) {
+    /** Opens the log. Called once. */
+    public interface LogOpener {
+        LogStore open() throws StorageException;
+    }
+
+    /** The group number that the node passes to its stores. */
+    public static final long GROUP = 0;
+
+    /** Returns the stores for a state machine that keeps its state on the heap. */
+    public static MemberLogAndSnapshotStores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
+        return new MemberLogAndSnapshotStores(snapshots, snapshots, StateMachineSnapshotter.ofStreams(machine), log, () -> {});
+    }
+
+    /** Returns the stores for a disk-based state machine whose files are under {@code directory}. */
+    public static MemberLogAndSnapshotStores ofCheckpoints(
+            DiskStateMachine<?, ?> machine,
+            Disk disk,
+            Path directory,
+            FileSnapshotStore snapshots,
+            LogOpener log,
+            DiskStateMachineManager.MemberServices member)
+            throws StorageException {
+        CheckpointDirectories checkpoints = new CheckpointDirectories(disk, snapshots);
+        DiskStateMachineManager diskMachine =
+                new DiskStateMachineManager(machine, disk, directory, checkpoints, member);
+        return new MemberLogAndSnapshotStores(
+                CheckpointSnapshotStore.forNode(checkpoints),
+                CheckpointSnapshotStore.forStreams(checkpoints, member.worker()::execute),
+                diskMachine,
+                () -> {
+                    LogStore opened = log.open();
+                    // Delete unused checkpoints only after the log has opened successfully. If opening fails because a
+                    // .snap file is missing, that file's checkpoint must not be deleted as unused.
+                    checkpoints.sweep();
+                    return opened;
+                },
+                checkpoints);
+    }
+
+    /**
+     * Deletes the snapshots whose member table lists the given member and incarnation, together with their checkpoints.
+     */
+    public void deleteSnapshotsNaming(long member, long incarnation) throws StorageException {
+        for (EntryId id : snapshots.list(GROUP)) {
+            if (names(id, member, incarnation)) {
+                snapshots.delete(GROUP, id);
+            }
+        }
+    }
+
+    private boolean names(EntryId snapshot, long member, long incarnation) {
+        try (SnapshotStore.Source source = snapshots.open(GROUP, snapshot)) {
+            MemberTable.Details details =
+                    SnapshotHeader.read(source.data()).table().member(member);
+            return details != null && details.incarnation() == incarnation;
+        } catch (IOException | StorageException e) {
+            // The snapshot is corrupt or has no header, so it is unknown which members it lists.
+            return false;
+        }
+    }
+
+    public SnapshotStore.Source openSnapshot(SnapshotMetadata snapshot) throws StorageException {
+        return streams.open(GROUP, snapshot.id());
+    }
+}

@@ -1,0 +1,136 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.local.PendingLearnerPromotions;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.ActivityCounters;
+import dev.coracle.node.Clock;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.RaftObserver;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.RoleName;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Forwards a group's changes of role, leader and membership to the components that depend on them. */
+public final class GroupStateChangeDispatcher implements RaftObserver {
+    private final RaftNodeHolder node;
+    private final ActivityCounters counters;
+    private final Supplier<MembershipProtocol> protocol;
+    private final LeaderRequestRouter route;
+    private final QueryRunner<?, ?> queries;
+    private final LeaderEffectServices effects;
+    private final PendingLearnerPromotions joiners;
+    private final ListenerNotifier listeners;
+    private final World.Worker worker;
+    private final Clock clock;
+    private final MemberLogger log;
+
+    /** The last applied configuration. Applier thread only. */
+    private ConfState configuration = Membership.NONE.configuration();
+
+    /**
+     * The latest membership that was applied while replaying the Raft log at startup, and that has not been reported in
+     * a log message yet. Null if there is none.
+     */
+    private final AtomicReference<@Nullable Membership> replayed = new AtomicReference<>();
+
+    GroupStateChangeDispatcher(
+            RaftNodeHolder node,
+            ActivityCounters counters,
+            Supplier<MembershipProtocol> protocol,
+            LeaderRequestRouter route,
+            QueryRunner<?, ?> queries,
+            LeaderEffectServices effects,
+            PendingLearnerPromotions joiners,
+            ListenerNotifier listeners,
+            World.Worker worker,
+            Clock clock,
+            MemberLogger log) {
+        this.log = log;
+        this.node = node;
+        this.counters = counters;
+        this.protocol = protocol;
+        this.route = route;
+        this.queries = queries;
+        this.effects = effects;
+        this.joiners = joiners;
+        this.listeners = listeners;
+        this.worker = worker;
+        this.clock = clock;
+    }
+
+    @Override
+    public void onRole(RoleName role, long term) {
+        counters.roleChanged(role);
+    }
+
+    @Override
+    public void onLeader(long leader, long term) {
+        counters.leaderChanged(leader, clock.nanoTime());
+        effects.onLeader(leader, term);
+        if (leader != node.id()) {
+            // Call this directly rather than on the worker, which may block on the disk. A client must learn that its
+            // query hangs before it finds the new leader and retries the query there.
+            queries.onLeadershipLost();
+        }
+        worker.execute(() -> {
+            long id = node.id();
+            if (leader == RawNode.NONE) {
+                log.event("{} knows no leader in term {}", MemberIds.nameOf(id), term);
+            } else if (leader == id) {
+                log.event("{} leads in term {}", MemberIds.nameOf(id), term);
+            } else {
+                log.event("{} follows {} in term {}", MemberIds.nameOf(id), MemberIds.nameOf(leader), term);
+            }
+            listeners.leaderChanged(node, leader, term);
+            if (leader != RawNode.NONE) {
+                protocol.get().leaderChanged(leader);
+                route.parked().wakeAll();
+                protocol.get().announce();
+            }
+        });
+    }
+
+    /** Called on the applier thread with each applied membership. */
+    public void onMembership(Membership current) {
+        if (!current.configuration().equals(configuration)) {
+            configuration = current.configuration();
+            logMembers(current);
+        }
+        joiners.membershipChanged(configuration);
+        protocol.get().membershipChanged();
+        listeners.changed();
+    }
+
+    /**
+     * Writes a log message about a membership change. For the old changes that are replayed at startup, only the final
+     * membership is reported, because the others could be mistaken for new changes.
+     */
+    private void logMembers(Membership current) {
+        if (!node.wasRecovered(current.index())) {
+            replayed.set(null);
+            log.event("{}: members: {}", MemberIds.nameOf(node.id()), current.text());
+        } else if (log.group().isEmpty() && replayed.getAndSet(current) == null) {
+            node.readAt(
+                    node.recoveredCommit(),
+                    clock.nanoTime() + Long.MAX_VALUE / 2,
+                    ReplyCallbacks.of(index -> logReplayedMembers(), stopped -> {}));
+        }
+    }
+
+    private void logReplayedMembers() {
+        Membership last = replayed.getAndSet(null);
+        if (last != null) {
+            log.event("{}: members: {}", MemberIds.nameOf(node.id()), last.text());
+        }
+    }
+}

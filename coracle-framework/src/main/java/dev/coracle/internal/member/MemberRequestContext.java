@@ -1,0 +1,47 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Member;
+import dev.coracle.RaftException;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestSubmitterContext;
+import dev.coracle.internal.status.ActivityCounters;
+import org.jspecify.annotations.Nullable;
+
+/** Connects the tracking of application requests to a member's route, callbacks and failure counters. */
+record MemberRequestContext(
+        LeaderRequestRouter route,
+        CallbackDispatcher callbacks,
+        RaftNodeHolder node,
+        MembershipView view,
+        ActivityCounters counters,
+        boolean isHosted)
+        implements RequestSubmitterContext {
+    @Override
+    public <T extends @Nullable Object> RequestPromise<T> newPromise() {
+        return callbacks.newPromise();
+    }
+
+    @Override
+    public @Nullable Member leader(long hint) {
+        return view.leader(hint);
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return node.failure();
+    }
+
+    @Override
+    public void commandFailed(RaftException.Kind kind) {
+        counters.commandFailed(kind);
+    }
+
+    @Override
+    public void readFailed() {
+        counters.readFailed();
+    }
+}

@@ -1,0 +1,220 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.effects.Effects;
+import dev.coracle.internal.application.GuardedStorageObserver;
+import dev.coracle.internal.application.ReusableStateMachineWrapper;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.local.FailureAdvice;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.RunningCommandTracker;
+import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.node.Clock;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.RestoreException;
+import dev.coracle.node.StorageException;
+import dev.coracle.node.StorageObserver;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.RaftObserver;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
+final class RaftNodeRunner {
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final GroupContext context;
+    private final MemberLogAndSnapshotStores stores;
+    private final ReplicatedState<?, ?> replica;
+    private final ReusableStateMachineWrapper<?, ?> machine;
+    private final RaftNodeHolder node;
+    private final RaftObserver observer;
+    private final MemberLifecycle lifecycle;
+    private final World.Threads threads;
+    private final Clock clock;
+
+    // The following fields are guarded by this.
+    private @Nullable LogStore log;
+    private @Nullable AutoCloseable agents;
+    private boolean usesMachine;
+
+    RaftNodeRunner(
+            MemberConfiguration<?, ?, ?> settings,
+            GroupContext context,
+            MemberLogAndSnapshotStores stores,
+            ReplicatedState<?, ?> replica,
+            ReusableStateMachineWrapper<?, ?> machine,
+            RaftNodeHolder node,
+            RaftObserver observer,
+            MemberLifecycle lifecycle,
+            World.Threads threads,
+            Clock clock) {
+        this.settings = settings;
+        this.context = context;
+        this.stores = stores;
+        this.replica = replica;
+        this.machine = machine;
+        this.node = node;
+        this.observer = observer;
+        this.lifecycle = lifecycle;
+        this.threads = threads;
+        this.clock = clock;
+    }
+
+    /** Opens the log and starts the node. Called once. */
+    synchronized void run() throws StorageException, StartException {
+        NodeConfig config = config();
+        if (lifecycle.hasStopped()) {
+            throw new StartException(StartException.Kind.REFUSED, "the node was closed while it started");
+        }
+        LogStore opened = stores.log().open();
+        log = opened;
+        SkippedEntryFiles skipFiles = context.storage().skipFiles();
+        boolean skips = context.identity().dialect() == Dialect.NATIVE
+                && (!settings.skippedEntries.isEmpty()
+                        || (skipFiles != null && !skipFiles.indexes().isEmpty()));
+        RaftNode started = new RaftNode(
+                config,
+                opened,
+                stores.snapshots(),
+                skips ? new SkippedEntryMarkingTransport(context.transport(), replica.skips()) : context.transport(),
+                replica,
+                new SplittableRandom(context.random().nextLong())::nextInt,
+                replica.format().changes());
+        started.onFailure(this::onFailure);
+        machine.begin(started.view().applied() > 0);
+        usesMachine = true;
+        context.storage().markRunning(stores, started.view().term());
+        if (skips && skipFiles != null) {
+            skipFiles.update(
+                    settings.skippedEntries,
+                    context.identity().clusterId(),
+                    started.view().commit());
+            skipFiles.indexes().forEach(replica.skips()::inherit);
+        }
+        context.contacts().connectRecorded();
+        node.set(started);
+        context.transport().start(started.inbound());
+        agents = threads.run(started, config, clock, lifecycle::fail);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // Another failure may have stopped the node first.
+    private void onFailure(Throwable cause) {
+        if (cause instanceof RestoreException && cause.getCause() instanceof EffectStateHandler.MismatchException mismatch) {
+            lifecycle.fail(mismatch);
+            return;
+        }
+        RunningCommandTracker.Failed command = replica.tracker().failed();
+        if (cause instanceof RestoreException || (command != null && command.type() == null)) {
+            context.storage().onUndecodableData();
+        }
+        if (command == null || command.thrown() != cause) {
+            lifecycle.fail(cause);
+        } else if (settings.isOnDisk() && cause instanceof UncheckedIOException) {
+            lifecycle.stop(new StopReason(StopReason.Kind.FAILED, FailureAdvice.ofDisk(command), cause));
+        } else {
+            lifecycle.failAtCommand(
+                    FailureAdvice.of(command, context.identity().clusterId(), settings.name("skipEntry")), cause);
+        }
+    }
+
+    private NodeConfig config() {
+        NodeConfig.Builder builder = NodeConfig.builder();
+        context.protocol().configure(builder);
+        settings.budgets.configure(builder);
+        if (settings.inMemory) {
+            // Take snapshots even if the log is still small relative to the state. In memory, a snapshot costs no disk
+            // writes, and it limits the size of the log.
+            builder.snapshotGrowthPercent(0);
+        }
+        if (settings.snapshotEntries > 0) {
+            builder.snapshotEntries(settings.snapshotEntries);
+        }
+        if (settings.snapshotBytesGiven) {
+            builder.snapshotBytes(settings.snapshotBytes);
+        }
+        if (settings.catchUpEntriesGiven) {
+            builder.catchUpEntries(settings.catchUpEntries);
+        }
+        int messageBytes = settings.group.isEmpty() ? 0 : Effects.MAX_MESSAGE_BYTES + MessagePayload.OVERHEAD_BYTES;
+        return builder.id(node.id())
+                .priority(settings.priority)
+                .tickNanos(settings.tickInterval.toNanos())
+                .electionTicks(settings.electionTicks)
+                .heartbeatTicks(settings.heartbeatTicks)
+                .snapshotIntervalNanos(settings.snapshotInterval.toNanos())
+                .checkpoints(settings.isOnDisk())
+                .maxProposalBytes(Math.max(settings.maxCommandBytes(), messageBytes)
+                        + replica.format().overheadBytes())
+                .maxPendingBytes(settings.maxPendingBytes)
+                .heapBytes(threads.heap().maxBytes())
+                .clock(clock)
+                .logPrefix(
+                        settings.isHost()
+                                ? "the list of groups: "
+                                : replica.log().named(""))
+                .observer(observer)
+                .storageObserver(storageObserver(), clock)
+                .build();
+    }
+
+    private StorageObserver storageObserver() {
+        return !settings.group.isEmpty() && settings.storageObserver instanceof GuardedStorageObserver guarded
+                ? guarded.forGroup(settings.group)
+                : settings.storageObserver;
+    }
+
+    /**
+     * Reads applied entries, like {@link LogStore#read}. Used only for a hosted replica, whose log remains readable
+     * until it is deleted.
+     */
+    synchronized List<Entry> read(long low, long high, long maxBytes) throws StorageException {
+        return log == null
+                ? List.of()
+                : replica.skips().flaggedFor(0, log.read(MemberLogAndSnapshotStores.GROUP, low, high, maxBytes));
+    }
+
+    /**
+     * Stops the node's threads. If {@link #run} is in progress, this method waits for it. A later call to {@code run}
+     * fails because the member has stopped.
+     */
+    synchronized void closeAgents() throws Exception {
+        if (agents != null) {
+            agents.close();
+        }
+    }
+
+    synchronized void closeLog() throws StorageException {
+        if (log != null) {
+            log.close();
+        }
+    }
+
+    /**
+     * Releases the state machine and its files for use by another member, as soon as no thread hangs in the state
+     * machine.
+     */
+    synchronized void releaseMachine() {
+        if (usesMachine) {
+            RaftNode ended = node.get();
+            if (ended != null && ended.hasAbandonedStateMachine()) {
+                CompletableFuture<?> filesReleased = stores.machine().filesReleased();
+                machine.abandon(filesReleased);
+                context.storage().keepLockedUntil(filesReleased);
+            }
+            machine.end();
+        }
+    }
+}

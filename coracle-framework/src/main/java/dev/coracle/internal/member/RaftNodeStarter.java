@@ -1,0 +1,170 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.StartException;
+import dev.coracle.StopReason;
+import dev.coracle.World;
+import dev.coracle.internal.application.ReusableStateMachineWrapper;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.node.Failure;
+import dev.coracle.node.NodeView;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.node.RestoreException;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.RawNode;
+import dev.coracle.raft.RoleName;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/** Starts a member's Raft node, and reports whether the start has succeeded. */
+public final class RaftNodeStarter {
+    /**
+     * The maximum number of attempts to start an election on a member that should become the first leader. Ten attempts
+     * are made per tick.
+     */
+    private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
+
+    private final RaftNodeRunner runner;
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final ReusableStateMachineWrapper<?, ?> machine;
+    /**
+     * Tells whether the check that the state machine reproduces the effects recorded in its log has finished. The
+     * member's start is not complete until then.
+     */
+    private final BooleanSupplier fitsLog;
+
+    private final MemberLifecycle lifecycle;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+    private final World.Threads threads;
+
+    /** Completes when the applier has restored the newest snapshot, if there is one. */
+    private final CompletableFuture<VoidResult> restored = new CompletableFuture<>();
+
+    RaftNodeStarter(
+            RaftNodeRunner runner,
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            ReusableStateMachineWrapper<?, ?> machine,
+            BooleanSupplier fitsLog,
+            MemberLifecycle lifecycle,
+            World.Worker worker,
+            MemberTiming timing,
+            World.Threads threads) {
+        this.runner = runner;
+        this.node = node;
+        this.replica = replica;
+        this.machine = machine;
+        this.fitsLog = fitsLog;
+        this.lifecycle = lifecycle;
+        this.worker = worker;
+        this.timing = timing;
+        this.threads = threads;
+    }
+
+    /**
+     * Opens the log and starts the node. Called once.
+     *
+     * @param leadsFirst whether to campaign without waiting for the election timeout
+     */
+    public void run(boolean leadsFirst) throws StorageException, StartException {
+        runner.run();
+        watchRestore();
+        if (leadsFirst) {
+            worker.execute(() -> campaign(MAX_CAMPAIGN_ATTEMPTS));
+        }
+    }
+
+    private void watchRestore() {
+        long deadlineNanos = timing.nanoTime() + Long.MAX_VALUE / 2;
+        Objects.requireNonNull(node.get()).staleRead(deadlineNanos, new Reply<>() {
+            @Override
+            public void done(Long index) {
+                machine.saveInitialState();
+                if (fitsLog.getAsBoolean()) {
+                    restored.complete(VoidResult.DONE);
+                } else {
+                    node.readAt(
+                            node.recoveredCommit(),
+                            deadlineNanos,
+                            ReplyCallbacks.of(replayed -> restored.complete(VoidResult.DONE), stopped -> {}));
+                }
+            }
+
+            @Override
+            public void failed(Failure failure) {
+                // Ignore the failure. This read has no deadline, so it fails only if the node stops, which is reported
+                // separately.
+            }
+        });
+    }
+
+    /**
+     * Starts an election without waiting for the election timeout. Retries, since the core refuses to campaign until
+     * the membership is applied.
+     */
+    private void campaign(int attemptsLeft) {
+        RaftNode running = node.get();
+        if (running == null || node.hasStopped() || attemptsLeft == 0) {
+            return;
+        }
+        NodeView view = running.view();
+        if (view.leader() == RawNode.NONE && view.role() == RoleName.FOLLOWER) {
+            long tickNanos = timing.tickNanos();
+            boolean knowsMembers =
+                    view.applied() > 0 || replica.membership().table().member(node.id()) != null;
+            if (knowsMembers && view.applied() >= view.commit()) {
+                running.campaign(timing.nanoTime() + tickNanos, ReplyCallbacks.ignored());
+            }
+            worker.schedule(() -> campaign(attemptsLeft - 1), Math.max(1, tickNanos / 10));
+        }
+    }
+
+    /**
+     * Returns a future that completes when the newest snapshot has been restored. It never completes if the member
+     * stops first.
+     */
+    public CompletableFuture<VoidResult> restored() {
+        return restored;
+    }
+
+    /** Waits until the newest snapshot is restored, so that a failed restore fails the start. */
+    public void awaitRestored() throws StartException, StorageException {
+        BlockingWaits.duringStart(threads, CompletableFuture.anyOf(restored, lifecycle.stopped()));
+        requireRunning();
+    }
+
+    /** Throws an exception with the stop reason if the node has stopped during startup. */
+    public void requireRunning() throws StartException, StorageException {
+        requireRunning(lifecycle);
+    }
+
+    /** Throws an exception with the stop reason if a member has stopped during startup. */
+    public static void requireRunning(MemberLifecycle lifecycle) throws StartException, StorageException {
+        StopReason reason = lifecycle.stopReason();
+        if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
+            // Do not fail the start just because the member was removed while it was down, even if the member learns
+            // this during the start.
+            return;
+        }
+        if (reason.cause() instanceof RestoreException failure) {
+            throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), failure.getCause());
+        }
+        if (reason.cause() instanceof EffectStateHandler.MismatchException mismatch) {
+            throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), mismatch);
+        }
+        if (reason.cause() instanceof StorageException storage) {
+            throw storage;
+        }
+        throw BlockingWaits.stoppedDuringStart(reason);
+    }
+}

@@ -1,0 +1,66 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.StartException;
+import dev.coracle.StateMachine;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.MemberLogAndSnapshotStores;
+import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.membership.NativeMembershipPolicy;
+import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.status.HostedGroupsStatus;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Hooks through which a process runs further groups in addition to its root group. The default methods suit a
+ * standalone member, which runs no other groups.
+ */
+public interface MultiGroupHostingHooks {
+    MultiGroupHostingHooks SINGLE = new MultiGroupHostingHooks() {};
+
+    /** Returns the root group's stores, or null if the root group has the data directory to itself. */
+    default @Nullable MemberLogAndSnapshotStores rootStores(StateMachine<?, ?> machine) {
+        return null;
+    }
+
+    /**
+     * Returns the membership policy that the root group's leader applies if the cluster uses Coracle's native protocol.
+     */
+    default LeaderMembershipPolicy leaderRules() {
+        return new NativeMembershipPolicy();
+    }
+
+    /** Called once the root group is assembled, before the port opens. */
+    default void assemble(
+            GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, LateBoundNetwork network)
+            throws StartException, StorageException {}
+
+    /** Returns the handler for calls to the root group, which may wrap the given default handler. */
+    default CallHandler calls(CallHandler root) {
+        return root;
+    }
+
+    /** Called once the root group's node is running, before the node joins its cluster. */
+    default void onNodeStarted() {}
+
+    /** Called on the root group's applier thread with each new membership, before any other component sees it. */
+    default void onMembership(Membership current) {}
+
+    /** Returns a view of the process's other groups. Not called before {@link #assemble}. */
+    default HostedGroupsStatus groups() {
+        return HostedGroupsStatus.NONE;
+    }
+
+    /**
+     * Stops the other groups and waits for them. Called after the root group's node has stopped, while the port is
+     * still open.
+     */
+    default void stopGroups() {}
+
+    /** Closes the files that the groups share, just before the directory is unlocked. */
+    default void closeFiles() {}
+}

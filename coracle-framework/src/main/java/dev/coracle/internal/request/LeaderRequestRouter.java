@@ -1,0 +1,78 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.node.Failure;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Delivers requests to the leader, and holds ("parks") the requests that are waiting for a retry. Thread-safe. */
+public abstract class LeaderRequestRouter {
+    private final RequestRetryQueue parked;
+    private final AtomicLong attempts = new AtomicLong();
+
+    @SuppressWarnings("this-escape") // The watchdog's constructor only stores the route.
+    private final RequestDeadlineWatchdog overruns = new RequestDeadlineWatchdog(this);
+
+    protected LeaderRequestRouter(RequestRetryQueue parked) {
+        this.parked = parked;
+    }
+
+    public abstract long nanoTime();
+
+    /**
+     * Returns the timeout of a request's first attempt, for tasks that limit each attempt separately. The timeout is
+     * long enough to elect a new leader.
+     */
+    public abstract long firstTryNanos();
+
+    /**
+     * Runs a task after a delay. The task must not block. If a member stops, its pending tasks run immediately, whereas
+     * a client discards them when it is closed.
+     */
+    public abstract void schedule(Runnable task, long delayNanos);
+
+    /** Returns whether the member or client that owns this route has stopped. */
+    public abstract boolean hasStopped();
+
+    /** Returns the failure for a request that is submitted before startup or after shutdown. */
+    public abstract Failure notRunning();
+
+    /** Returns whether the given member is the known leader and is not the local member. */
+    public abstract boolean knowsLeader(long expected);
+
+    /**
+     * Sends one attempt of a request. Does not block, and reports the attempt's outcome to {@code attempt} exactly
+     * once.
+     *
+     * @param leftNanos the timeout of this attempt
+     */
+    public abstract <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos);
+
+    public final RequestDeadlineWatchdog overruns() {
+        return overruns;
+    }
+
+    public final RequestRetryQueue parked() {
+        return parked;
+    }
+
+    final long nextAttempt() {
+        return attempts.incrementAndGet();
+    }
+
+    /** Schedules a retry after a delay. The retry happens earlier if the leader changes. */
+    final void park(RetryingRequest<?> attempt, long delayNanos) {
+        parked.add(attempt);
+        // Mark the request as parked only after adding it to the map. Otherwise a timer from an earlier retry could
+        // wake the request first, and its map entry would never be removed.
+        attempt.markParked();
+        schedule(attempt::wake, delayNanos);
+        if (hasStopped()) {
+            // Fail the request here, because the shutdown may already have finished failing the parked requests.
+            attempt.stop(notRunning());
+        }
+    }
+
+    final void unpark(RetryingRequest<?> attempt) {
+        parked.remove(attempt);
+    }
+}

@@ -1,0 +1,13 @@
+package dev.coracle.internal.request;
+
+/**
+ * A callback for a remote request that may turn out to be a long poll. The transport delays finished responses briefly
+ * in order to batch them with those of pending requests, so it must be told when a request will not finish soon.
+ */
+public interface LongPollResponseCallback {
+    /**
+     * Signals that this request may take a long time, so that the transport does not delay other responses in order to
+     * batch them with this one.
+     */
+    void waits();
+}

@@ -1,0 +1,34 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.node.Failure;
+import java.util.List;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/** The requests of one route that are waiting for a retry. Thread-safe. */
+public final class RequestRetryQueue {
+    /** Sorted by attempt number, so that the oldest is retried first. */
+    private final ConcurrentSkipListMap<Long, RetryingRequest<?>> attempts = new ConcurrentSkipListMap<>();
+
+    void add(RetryingRequest<?> attempt) {
+        attempts.put(attempt.number(), attempt);
+    }
+
+    void remove(RetryingRequest<?> attempt) {
+        attempts.remove(attempt.number());
+    }
+
+    /** Retries all waiting requests immediately. */
+    public void wakeAll() {
+        list().forEach(RetryingRequest::wake);
+    }
+
+    /** Fails all waiting requests. */
+    public void stopAll(Failure failure) {
+        list().forEach(attempt -> attempt.stop(failure));
+    }
+
+    /** Returns the waiting requests, oldest first. */
+    public List<RetryingRequest<?>> list() {
+        return List.copyOf(attempts.values());
+    }
+}

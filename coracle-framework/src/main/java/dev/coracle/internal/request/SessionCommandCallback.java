@@ -1,0 +1,27 @@
+package dev.coracle.internal.request;
+
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A callback for a command of a client session. It distinguishes refusals that are recorded in the log from other
+ * failures. An ordinary failure says nothing about other attempts to send the same command. A refusal in the log is
+ * stored under the command's sequence number, so it proves that no earlier or later attempt is applied.
+ */
+public interface SessionCommandCallback<T extends @Nullable Object> extends Reply<T> {
+    /**
+     * Called if the state machine refused the command, or if the command's sequence number was already used by a
+     * different command.
+     */
+    void refusedByLog(Failure refusal);
+
+    /** Reports a refusal that is recorded in the log. A plain {@link Reply} receives it as an ordinary failure. */
+    static void refuse(Reply<?> reply, Failure refusal) {
+        if (reply instanceof SessionCommandCallback<?> session) {
+            session.refusedByLog(refusal);
+        } else {
+            reply.failed(refusal);
+        }
+    }
+}

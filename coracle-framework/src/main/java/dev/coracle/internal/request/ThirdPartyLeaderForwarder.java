@@ -1,0 +1,23 @@
+package dev.coracle.internal.request;
+
+/** Forwards tasks to leaders that run another Raft implementation and do not understand Coracle's RPCs. */
+public interface ThirdPartyLeaderForwarder {
+    /** The implementation for a cluster in which every member runs Coracle. It forwards nothing. */
+    ThirdPartyLeaderForwarder NONE = new ThirdPartyLeaderForwarder() {};
+
+    /**
+     * Sends one attempt of a request to the leader, if that leader is known to run another Raft implementation. Returns
+     * whether the attempt was sent.
+     */
+    default boolean forward(RetryingRequest<?> attempt, long leader, String address) {
+        return false;
+    }
+
+    /**
+     * Returns whether a call failed because the node at the address runs another Raft implementation. If so, the
+     * address is remembered for later requests.
+     */
+    default boolean recognize(Throwable error, String address) {
+        return false;
+    }
+}

@@ -1,0 +1,122 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestRetryQueue;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.node.Failure;
+import dev.coracle.node.transport.ByteBudget;
+import java.util.Collections;
+import java.util.Map;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A route that sends each attempt of a group's requests to the destination chosen by a {@link LeaderLocator}. The route
+ * owns no threads, timers or connections. Thread-safe.
+ */
+public final class RemoteRequestRouter extends LeaderRequestRouter {
+    /**
+     * One group's share of a client's limit on concurrent calls. The underlying budget counts bytes, so each call is
+     * charged a fixed number of units.
+     */
+    public record Limit(ByteBudget.Share calls, String group) {
+        public static final int CALL_UNITS = 1024;
+        public static final Limit NONE = new Limit(ByteBudget.Share.UNLIMITED, "");
+    }
+
+    final RequestSenderContext sender;
+    final ResultDecoder results;
+    final Limit limit;
+
+    /**
+     * For each pending query, the first member that received the query and then failed without responding. The query
+     * may have crashed that member.
+     */
+    final Map<RetryingRequest<?>, InFlightCall.Suspect> lostAt = Collections.synchronizedMap(new WeakHashMap<>());
+
+    /**
+     * For each request with an unknown outcome, the ID of the cluster that may have applied it. Only that cluster can
+     * deduplicate a retry.
+     */
+    final Map<RetryingRequest<?>, Long> unknownIn = Collections.synchronizedMap(new WeakHashMap<>());
+
+    private final LeaderLocator locator;
+
+    /**
+     * Creates a route for one group.
+     *
+     * @param parked the requests that await a retry; the locator wakes them when it learns of a leader
+     */
+    public RemoteRequestRouter(
+            RequestSenderContext sender, LeaderLocator locator, RequestRetryQueue parked, ResultDecoder results, Limit limit) {
+        super(parked);
+        this.sender = sender;
+        this.locator = locator;
+        this.results = results;
+        this.limit = limit;
+    }
+
+    @Override
+    public long nanoTime() {
+        return sender.clock().nanoTime();
+    }
+
+    @Override
+    public long firstTryNanos() {
+        return sender.firstTryNanos();
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        sender.timer().schedule(task, delayNanos);
+    }
+
+    @Override
+    public boolean hasStopped() {
+        return sender.hasStopped().getAsBoolean();
+    }
+
+    @Override
+    public Failure notRunning() {
+        return sender.notRunning().get();
+    }
+
+    @Override
+    public boolean knowsLeader(long expected) {
+        return locator.knowsLeader(expected);
+    }
+
+    @Override
+    public <T extends @Nullable Object> void send(RetryingRequest<T> attempt, long leftNanos) {
+        long nowNanos = attempt.tryDeadlineNanos() - leftNanos;
+        RequestDestination destination = locator.locate(attempt, nowNanos);
+        if (destination == null) {
+            return;
+        }
+        long clusterId = destination.target().peer.clusterId;
+        if (attempt.hasUnknownOutcome() && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
+            // Do not retry, because the restored cluster cannot tell whether the old one applied an earlier attempt.
+            // The caller sees an unknown outcome.
+            attempt.failed(ReplyCallbacks.refused(
+                    "the cluster that may have applied the request was replaced by a restored one"));
+        } else if (limit.calls.tryTake(Limit.CALL_UNITS)) {
+            new InFlightCall(this, attempt, destination, nowNanos, leftNanos).send();
+        } else {
+            attempt.failed(ReplyCallbacks.failure(
+                    Failure.Kind.OVERLOADED,
+                    "group \"" + limit.group + "\": " + limit.calls.limit() / Limit.CALL_UNITS
+                            + " requests are pending, which is its part of the client's"));
+        }
+    }
+
+    /**
+     * Fails the requests that are waiting for a retry or decoding their result. Called after the client has been
+     * closed.
+     */
+    public void close() {
+        parked().stopAll(notRunning());
+        overruns().check();
+    }
+}

@@ -1,0 +1,94 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.CommandRefusedException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the command that the applier thread is running, in order to diagnose application errors such as exceptions and
+ * blocking calls.
+ */
+public final class RunningCommandTracker {
+    /**
+     * A command that threw an exception and stopped the member.
+     *
+     * @param type the command's class, or null if the command could not be decoded
+     */
+    public record Failed(long index, @Nullable Class<?> type, Throwable thrown) {}
+
+    /**
+     * The thread that is running a command, or null. Not volatile, because a thread only compares the field with
+     * itself, and always sees its own writes.
+     */
+    private @Nullable Thread applying;
+
+    private final AtomicLong lastIndex = new AtomicLong();
+    private volatile @Nullable Failed failed;
+    private volatile boolean deciding;
+
+    /**
+     * A thread-local variable that holds the tracker of the group whose command the thread ran last. Null unless
+     * several groups share their applier threads.
+     */
+    private @Nullable ThreadLocal<RunningCommandTracker> lastUsed;
+
+    /**
+     * Makes each applier thread store this tracker in {@code shared} when it starts a command. Called before the node
+     * runs.
+     */
+    public void noteIn(ThreadLocal<RunningCommandTracker> shared) {
+        lastUsed = shared;
+    }
+
+    /**
+     * Runs code on the applier thread as if it were a command, so that the code is also forbidden to wait for requests.
+     */
+    public <T> T asApply(Supplier<T> code) {
+        begin(lastIndex());
+        deciding = true;
+        try {
+            return code.get();
+        } finally {
+            deciding = false;
+            end();
+        }
+    }
+
+    /** Returns whether the applier thread is inside {@link #asApply}. */
+    boolean isDeciding() {
+        return deciding;
+    }
+
+    void begin(long index) {
+        if (lastUsed != null) {
+            lastUsed.set(this);
+        }
+        applying = Thread.currentThread();
+        lastIndex.lazySet(index);
+    }
+
+    void threw(@Nullable Object command, Throwable thrown) {
+        if (!(thrown instanceof CommandRefusedException || thrown instanceof OutOfMemoryError)) {
+            failed = new Failed(lastIndex(), command == null ? null : command.getClass(), thrown);
+        }
+    }
+
+    void end() {
+        applying = null;
+    }
+
+    /** Returns whether the calling thread is inside the application's {@code apply}. */
+    public boolean isInsideApply() {
+        return Thread.currentThread().equals(applying);
+    }
+
+    /** Returns the index of the last command that was passed to the application. */
+    public long lastIndex() {
+        return lastIndex.get();
+    }
+
+    public @Nullable Failed failed() {
+        return failed;
+    }
+}

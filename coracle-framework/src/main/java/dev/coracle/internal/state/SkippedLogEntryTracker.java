@@ -1,0 +1,118 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.settings.ClusterLogEntryId;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+
+/** Tracks the log entries whose commands the operator has configured to be skipped. Thread-safe. */
+public final class SkippedLogEntryTracker {
+
+    /** The indexes to skip that the applier has not reached yet. */
+    private final NavigableSet<Long> pending = new ConcurrentSkipListSet<>();
+
+    /** The indexes that have been skipped since startup, each with the configuration at that time. */
+    private final NavigableMap<Long, ConfState> skipped = new ConcurrentSkipListMap<>();
+
+    /**
+     * The cluster ID from the {@code skipEntry} setting. It is included in log messages, because on a host it
+     * identifies the group.
+     */
+    private volatile long cluster;
+
+    private final MemberLogger log;
+
+    SkippedLogEntryTracker(MemberLogger log) {
+        this.log = log;
+    }
+
+    /**
+     * Adds an entry whose command is to be skipped. Must be called before the applier starts. The entry need not be in
+     * the log yet, since this member may be new or lagging.
+     *
+     * @throws StartException if the entry names a different cluster ID. Such a setting is not simply ignored, because a
+     *     recovered cluster has a new ID but the old log, and would then apply a command that had been skipped
+     */
+    public void add(String setting, ClusterLogEntryId entry, long clusterId) throws StartException {
+        if (entry.clusterId() != clusterId) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    setting + ": \"" + entry + "\" must name this member's cluster, " + Long.toHexString(clusterId)
+                            + ". Remove it; or, if this cluster was restored or recovered from data of that one"
+                            + " that includes the entry, change it to \""
+                            + new ClusterLogEntryId(clusterId, entry.index()) + "\"");
+        }
+        cluster = clusterId;
+        pending.add(entry.index());
+    }
+
+    /** Adds an entry that the stored data marks as skipped, regardless of the settings. */
+    public void inherit(long index) {
+        pending.add(index);
+    }
+
+    /** Returns whether to skip the command at an index. Called once for each command. */
+    boolean take(long index, ConfState members) {
+        if (pending.isEmpty() || !pending.remove(index)) {
+            return false;
+        }
+        skipped.put(index, members);
+        log.warn(
+                "the command of entry {} is skipped, as configured ({})",
+                index,
+                cluster == 0 ? "on the member that this log comes from" : new ClusterLogEntryId(cluster, index));
+        return true;
+    }
+
+    /**
+     * Prepares log entries for sending to another member or to a backup. Adds the {@link SkippedEntryFlag} to each
+     * entry that this member skipped before the recipient joined the cluster. An entry is not flagged for a recipient
+     * that was already a member then, so that a wrong skip setting on one member does not spread to the others.
+     *
+     * @param member the recipient's ID, or 0 for a backup
+     */
+    public List<Entry> flaggedFor(long member, List<Entry> entries) {
+        if (entries.isEmpty() || skipped.ceilingKey(entries.get(0).index()) == null) {
+            return entries;
+        }
+        return entries.stream()
+                .map(entry -> {
+                    ConfState members = skipped.get(entry.index());
+                    return members == null || members.contains(member) ? entry : SkippedEntryFlag.addTo(entry);
+                })
+                .toList();
+    }
+
+    /**
+     * Discards the pending skip requests up to the given applied index, and logs a warning for each. Such a request
+     * named an entry that is not an application command. Only commands can be skipped, because skipping other entries
+     * would corrupt the membership or the sessions.
+     */
+    void appliedTo(long index) {
+        while (!pending.isEmpty() && pending.first() <= index) {
+            log.warn("entry {} is not skipped: it holds no new command of the application", pending.pollFirst());
+        }
+    }
+
+    /** Discards the configured skips that a restored snapshot covers. */
+    void restoredTo(long index) {
+        pending.headSet(index, true).clear();
+    }
+
+    /**
+     * Returns a warning for each entry that is configured to be skipped but has not been reached yet. The warning helps
+     * the operator to notice a mistyped index before an unrelated command is skipped.
+     */
+    public List<String> warnings() {
+        return pending.stream()
+                .map(index -> "it is configured to skip a command at entry " + index
+                        + ", and has not met one there: check the index")
+                .toList();
+    }
+}

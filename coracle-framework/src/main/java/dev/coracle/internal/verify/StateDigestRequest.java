@@ -1,0 +1,30 @@
+package dev.coracle.internal.verify;
+
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+
+/**
+ * The request of {@code CallKind.DIGEST}.
+ *
+ * @param member the ID of the intended receiver, since another member may have taken its address
+ * @param nonce identifies the verification and its marker entry in the log
+ * @param prepare true to make the receiver expect the marker entry; false to ask for its progress
+ * @param leftNanos the time until the verification's deadline
+ */
+record StateDigestRequest(long member, long nonce, boolean prepare, long leftNanos) {
+    byte[] encode() {
+        return new ByteWriter()
+                .int64(member)
+                .int64(nonce)
+                .bool(prepare)
+                .int64(leftNanos)
+                .toByteArray();
+    }
+
+    /** Decodes a request. Trailing bytes are ignored, so that later versions can add fields. */
+    static StateDigestRequest decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        return new StateDigestRequest(in.int64("member"), in.int64("nonce"), in.bool("prepare"), in.int64("leftNanos"));
+    }
+}

@@ -1,0 +1,64 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Makes the cluster require {@link CompatibilityVersion#CHECKPOINTS} as soon as all members have disk-based state machines. */
+public final class CheckpointFormatActivator {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final RaftNodeHolder node;
+    private final ReplicatedState<?, ?> replica;
+    private final CommandVersionGate gate;
+    private final World.Worker worker;
+    private final MemberTiming timing;
+    private final AtomicBoolean explained = new AtomicBoolean();
+
+    public CheckpointFormatActivator(
+            RaftNodeHolder node,
+            ReplicatedState<?, ?> replica,
+            CommandVersionGate gate,
+            World.Worker worker,
+            MemberTiming timing) {
+        this.node = node;
+        this.replica = replica;
+        this.gate = gate;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /**
+     * While this member is the leader, tries once per election timeout to make the cluster require checkpoint support.
+     * Polling ends once the cluster requires it.
+     */
+    public void poll() {
+        if (replica.required().covers(CompatibilityVersion.CHECKPOINTS)) {
+            return;
+        }
+        RaftNode running = node.get();
+        if (running != null && running.view().leader() == node.id()) {
+            gate.pass(
+                    CompatibilityVersion.CHECKPOINTS,
+                    timing.requestDeadlineNanos(),
+                    ReplyCallbacks.of(none -> {}, this::explain),
+                    () -> {});
+        }
+        worker.schedule(this::poll, timing.electionNanos());
+    }
+
+    private void explain(Failure failure) {
+        if (explained.compareAndSet(false, true)) {
+            LOG.info("the cluster cannot require checkpoints yet, and tries again by itself: {}", failure.text());
+        }
+    }
+}

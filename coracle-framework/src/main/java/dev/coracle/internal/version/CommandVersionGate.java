@@ -1,0 +1,130 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Allows a command to be sent only if every member runs a version that can apply it. The check runs on each client or
+ * member that handles the command, not just on the leader, because an older leader does not know what a newer command
+ * requires. Thread-safe.
+ */
+public final class CommandVersionGate {
+    private final LeaderRequestRouter route;
+    private final RequireVersionTask.Leader leader;
+    private final LongSupplier clusterId;
+    private final @Nullable GroupVersions members;
+
+    /**
+     * A minimum version that a cluster's leader has confirmed. It never decreases within one cluster, but a restored
+     * cluster may require a lower version.
+     */
+    private record Confirmed(long clusterId, CompatibilityVersion version) {}
+
+    private volatile Confirmed confirmed = new Confirmed(0, CompatibilityVersion.NONE);
+
+    private CommandVersionGate(
+            LeaderRequestRouter route,
+            RequireVersionTask.Leader leader,
+            LongSupplier clusterId,
+            @Nullable GroupVersions members) {
+        this.route = route;
+        this.leader = leader;
+        this.clusterId = clusterId;
+        this.members = members;
+    }
+
+    public static CommandVersionGate ofMember(LeaderRequestRouter route, RequireVersionTask.Leader raise, GroupVersions members) {
+        return new CommandVersionGate(route, raise, () -> 0, members);
+    }
+
+    public static CommandVersionGate ofClient(LeaderRequestRouter route, LongSupplier clusterId) {
+        return new CommandVersionGate(route, RequireVersionTask.OF_CLIENT, clusterId, null);
+    }
+
+    /** Decodes another process's request to require a version. */
+    public RequireVersionTask readTask(ByteReader in) throws MalformedException {
+        return RequireVersionTask.read(in, leader);
+    }
+
+    /**
+     * Returns the minimum version that the cluster is known to require. The leader may have confirmed a higher version
+     * than this member has applied.
+     */
+    public CompatibilityVersion required() {
+        return members == null ? confirmed.version : members.required().max(confirmed.version);
+    }
+
+    /**
+     * Runs {@code send} once all members are known to support {@code needed}. Otherwise fails {@code reply} with an
+     * outcome that says that the command was not applied. Does not block.
+     */
+    public void pass(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {
+        Confirmed known = confirmed;
+        long cluster = clusterId.getAsLong();
+        if (needed.isNone()
+                || (known.clusterId == cluster && known.version.covers(needed))
+                || (members != null && members.required().covers(needed))) {
+            send.run();
+        } else if (members != null && needed.level() < CompatibilityVersion.STATED_LEVEL) {
+            members.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
+        } else {
+            Reply<VoidResult> required = ReplyCallbacks.of(
+                    done -> {
+                        confirm(cluster, needed);
+                        send.run();
+                    },
+                    failure -> reply.failed(forCommand(needed, failure)));
+            new RetryingRequest<>(route, new RequireVersionTask(needed, leader), deadlineNanos, required).begin();
+        }
+    }
+
+    private synchronized void confirm(long cluster, CompatibilityVersion version) {
+        confirmed = new Confirmed(cluster, confirmed.clusterId == cluster ? confirmed.version.max(version) : version);
+    }
+
+    /**
+     * Converts the failure of a request to raise the cluster's minimum version into a failure of the command that
+     * needed that version. The result always says that the command was not applied, because the command itself was
+     * never sent.
+     */
+    private static Failure forCommand(CompatibilityVersion needed, Failure failure) {
+        if (RpcCalls.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
+            return refusal(
+                    needed,
+                    "the leader, " + MemberIds.nameOf(failure.leader())
+                            + ", or the member that forwards to it runs an older Coracle");
+        }
+        boolean blamesMachine = RefusalPhrase.MACHINE_ON_HEAP.isIn(failure.text())
+                || RefusalPhrase.MACHINE_ON_DISK.isIn(failure.text());
+        if (needed.isFlagged() && !needed.onDisk() && blamesMachine) {
+            return refusal(needed, "the leader runs an older Coracle");
+        }
+        return failure.certainty() == Failure.Certainty.UNKNOWN
+                ? refusal(needed, "the leader has not confirmed it (" + failure.text() + ")")
+                : failure;
+    }
+
+    /**
+     * Returns the failure for a command that some member's version cannot apply. The failure has the kind
+     * {@code REFUSED_TRANSFER}, although no transfer is involved, because every release reports that kind to the
+     * application immediately as a retryable refusal.
+     */
+    static Failure refusal(CompatibilityVersion needed, String obstacles) {
+        return ReplyCallbacks.failure(
+                Failure.Kind.REFUSED_TRANSFER,
+                "the command needs " + needed + ": " + obstacles + ". Try again when every member runs that version");
+    }
+}

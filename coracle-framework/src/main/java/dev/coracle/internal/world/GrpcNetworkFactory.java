@@ -1,0 +1,241 @@
+package dev.coracle.internal.world;
+
+import dev.coracle.Caller;
+import dev.coracle.Network;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.GrpcClient;
+import dev.coracle.transport.grpc.GrpcTransport;
+import dev.coracle.transport.grpc.GrpcTransportConfig;
+import dev.coracle.transport.grpc.RaftServiceClient;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Connects members and clients through the gRPC transport. */
+public final class GrpcNetworkFactory implements World.Networks {
+    /**
+     * The maximum number of concurrent RPC calls of a store's member. It allows for 28,672 waiting long polls of lock
+     * waiters and watches, plus other calls.
+     */
+    private static final int STORE_CALLS = 40_000;
+
+    /**
+     * The maximum number of concurrent RPC calls of a host. One group may use only three quarters of them, so the limit
+     * is chosen to give a hosted store as many calls as a standalone store.
+     */
+    private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
+
+    private static final long MAX_HOST_QUEUE_BYTES = 32 << 20;
+
+    private static int maxCalls(String clusterKind) {
+        return switch (clusterKind) {
+            case ClusterKindMatcher.STORE -> STORE_CALLS;
+            // Clients of hosts get no transport-wide limit, because they limit the calls of each group themselves. A
+            // shared limit would let a flood of calls make their pings fail.
+            case ClusterKindMatcher.HOST -> Integer.MAX_VALUE;
+            default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
+        };
+    }
+
+    @Override
+    public Network bind(World.Binding binding) throws IOException {
+        return bind(binding, false);
+    }
+
+    @Override
+    public Network bindHost(World.Binding binding) throws IOException {
+        return bind(binding, true);
+    }
+
+    private Network bind(World.Binding binding, boolean host) throws IOException {
+        GrpcTransportConfig.Builder config = GrpcTransportConfig.builder()
+                .host(host)
+                .id(binding.id())
+                .clusterId(binding.clusterId())
+                .incarnation(binding.incarnation())
+                .dialect(binding.dialect())
+                .listenAddress(binding.listenAddress())
+                .snapshots(binding.snapshots())
+                .maxIncomingSnapshots(binding.maxSnapshotTransfers())
+                .maxOutgoingSnapshots(binding.maxSnapshotTransfers())
+                .snapshotBytesPerSecond(binding.snapshotBytesPerSecond())
+                .random(binding.random())
+                .admission(binding.admission())
+                .maxCalls(host ? HOST_CALLS : maxCalls(binding.admission().clusterKind()))
+                .listener(binding.listener())
+                .callHandler(binding.callHandler());
+        // With few processors, a second thread only adds wake-ups.
+        int threads = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
+        // Use a fixed number of threads, because older clients fall back to thousands of concurrent gRPC calls when
+        // they lose their streaming connection.
+        config.grpcThreads(binding.dialect() == Dialect.NATIVE ? threads : 0);
+        if (host) {
+            // Limit the queue by heap size, since hundreds of groups can together fill it for a host that has stopped
+            // reading.
+            config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
+            config.ioThreads(threads);
+        }
+        if (binding.raftServiceHandler() != null) {
+            config.raftServiceHandler(binding.raftServiceHandler());
+        }
+        if (binding.serverCredentials() != null && binding.channelCredentials() != null) {
+            config.serverCredentials(binding.serverCredentials()).channelCredentials(binding.channelCredentials());
+        }
+        GrpcTransport transport = GrpcTransport.bind(config.build());
+        if (host) {
+            // Completing responses on the transport's thread is safe, because each group decodes them on its own
+            // worker.
+            transport.client().completeBundlesInline();
+        }
+        return new GrpcNetwork(transport, binding.clusterId(), host);
+    }
+
+    @Override
+    public Caller caller(@Nullable ChannelCredentials credentials) {
+        return caller(credentials, ClusterKindMatcher.NONE);
+    }
+
+    @Override
+    public Caller caller(@Nullable ChannelCredentials credentials, String clusterKind) {
+        GrpcClient client = GrpcClient.open(
+                0,
+                clusterKind,
+                credentials == null ? InsecureChannelCredentials.create() : credentials,
+                maxCalls(clusterKind));
+        if (clusterKind.equals(ClusterKindMatcher.HOST)) {
+            client.completeBundlesInline();
+        }
+        return new GrpcCaller(client);
+    }
+
+    private record GrpcNetwork(GrpcTransport transport, long ownCluster, boolean host) implements Network {
+        @Override
+        public String boundAddress() {
+            return transport.boundAddress();
+        }
+
+        @Override
+        public void advertise(String address) {
+            transport.advertise(address);
+        }
+
+        @Override
+        public void tellStarts(List<Long> starts) {
+            transport.tellStarts(starts);
+        }
+
+        @Override
+        public Network attach(
+                long group, long memberId, long clusterId, SnapshotStore snapshots, CallHandler callHandler) {
+            return new GroupNetwork(
+                    transport.attach(group, memberId, clusterId, snapshots, callHandler), clusterId, boundAddress());
+        }
+
+        @Override
+        public void flush() {
+            if (host) {
+                transport.flushAll();
+            }
+        }
+
+        /** Sends a call. The given cluster ID is used only on a host, whose groups have their own cluster IDs. */
+        @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport
+                    .client()
+                    .call(host && clusterId != 0 ? clusterId : ownCluster, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return transport.call(address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport
+                    .client()
+                    .callInBundle(clusterId == 0 ? ownCluster : clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public RaftServiceClient raftService(String address) {
+            return transport.client().raftService(address);
+        }
+
+        @Override
+        public void close() {
+            transport.close();
+        }
+    }
+
+    private record GroupNetwork(GrpcTransport.Group transport, long ownCluster, String boundAddress)
+            implements Network {
+        /** Does nothing, because the host advertises the address for all its groups. */
+        @Override
+        public void advertise(String address) {}
+
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return call(ownCluster, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport.client().call(clusterId == 0 ? ownCluster : clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return transport
+                    .client()
+                    .callInBundle(clusterId == 0 ? ownCluster : clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public void close() {
+            transport.detach();
+        }
+    }
+
+    private record GrpcCaller(GrpcClient client) implements Caller {
+        @Override
+        public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+            return client.call(address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> call(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return client.call(clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> callInBundle(
+                long clusterId, String address, int kind, byte[] request, Duration timeout) {
+            return client.callInBundle(clusterId, address, kind, request, timeout);
+        }
+
+        @Override
+        public RaftServiceClient raftService(String address) {
+            return client.raftService(address);
+        }
+
+        @Override
+        public void close() {
+            client.close();
+        }
+    }
+}

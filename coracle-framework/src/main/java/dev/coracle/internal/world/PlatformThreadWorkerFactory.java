@@ -1,0 +1,172 @@
+package dev.coracle.internal.world;
+
+import dev.coracle.Heap;
+import dev.coracle.World;
+import dev.coracle.node.AgentRunner;
+import dev.coracle.node.Clock;
+import dev.coracle.node.NodeConfig;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.transport.DaemonThreads;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a member's work on operating system threads, which use the context class loader of the thread that created this
+ * object.
+ */
+public final class PlatformThreadWorkerFactory implements World.Threads {
+    private static final World.Worker WATCHER = sharedWorker("coracle-callback-watcher");
+    private static final int POOL_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
+
+    /**
+     * The callback pool. All members and clients in the process share it, since callbacks may still run after those are
+     * closed.
+     */
+    private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
+
+    private static final Executor STEPS = new CallbackPool("coracle-step", POOL_THREADS, WATCHER);
+
+    private final @Nullable ClassLoader loader;
+    private final Executor dependents;
+
+    public PlatformThreadWorkerFactory() {
+        this(CALLBACKS, Thread.currentThread().getContextClassLoader());
+    }
+
+    private PlatformThreadWorkerFactory(Executor shared, @Nullable ClassLoader loader) {
+        this.loader = loader;
+        this.dependents = withLoader(shared, loader);
+    }
+
+    /**
+     * Wraps a shared executor so that its threads have the application's class loader only during a task. They may
+     * outlive the application, and must not keep its loader alive.
+     */
+    private static Executor withLoader(Executor shared, @Nullable ClassLoader loader) {
+        return task -> shared.execute(() -> {
+            Thread thread = Thread.currentThread();
+            ClassLoader before = thread.getContextClassLoader();
+            thread.setContextClassLoader(loader);
+            try {
+                task.run();
+            } finally {
+                thread.setContextClassLoader(before);
+            }
+        });
+    }
+
+    /**
+     * Returns a worker for use by the whole process. It is never closed, so it has a thread only while it has tasks.
+     */
+    public static World.Worker sharedWorker(String name) {
+        return new DedicatedThreadWorker(DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), DedicatedThreadWorker.logging(name));
+    }
+
+    @Override
+    public AutoCloseable run(RaftNode node, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
+        return AgentRunner.startAll(node, config, clock, onError);
+    }
+
+    @Override
+    public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
+        return new PooledWorkerFactory(this, name, clock, onError);
+    }
+
+    @Override
+    public Heap heap() {
+        return JvmHeapUsageReader.HEAP;
+    }
+
+    @Override
+    public long liveHeapBytes() {
+        return JvmHeapUsageReader.liveBytes();
+    }
+
+    @Override
+    public long usableHeapBytes() {
+        return JvmHeapUsageReader.USABLE_BYTES;
+    }
+
+    @Override
+    public long usedHeapBytes() {
+        return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+    }
+
+    @Override
+    public void collectGarbage() {
+        JvmHeapUsageReader.collectGarbage();
+    }
+
+    @Override
+    public World.Worker worker(String name) {
+        return worker(name, DedicatedThreadWorker.logging(name));
+    }
+
+    @Override
+    public World.Worker worker(String name, Consumer<Throwable> onError) {
+        ThreadFactory daemons = task -> {
+            Thread thread = new Thread(task, name);
+            thread.setContextClassLoader(loader);
+            thread.setDaemon(true);
+            return thread;
+        };
+        return new DedicatedThreadWorker(daemons, ScheduledTaskQueue.FOREVER_NANOS, onError);
+    }
+
+    @Override
+    public void runToEnd(String name, Runnable task) {
+        // Not a daemon: the process must not end before the log is closed.
+        Thread thread = new Thread(task, name);
+        thread.setContextClassLoader(loader);
+        thread.setDaemon(false);
+        thread.start();
+    }
+
+    @Override
+    public Executor dependents() {
+        return dependents;
+    }
+
+    @Override
+    public Executor publishers(String topic) {
+        return newPublishers(topic, 1);
+    }
+
+    /**
+     * Returns an executor for a topic's publishers. It is never closed, so its threads end when idle. Each group
+     * submits one task at a time.
+     */
+    Executor newPublishers(String topic, int threads) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads,
+                threads,
+                1,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.shared("coracle-publisher-" + topic));
+        pool.allowCoreThreadTimeOut(true);
+        return withLoader(pool, loader);
+    }
+
+    @Override
+    public World.Threads reserved() {
+        return new PlatformThreadWorkerFactory(STEPS, loader);
+    }
+
+    @Override
+    public void await(CompletableFuture<?> future) throws InterruptedException {
+        try {
+            future.get();
+        } catch (ExecutionException | CancellationException e) {
+            // Ignore the failure here, because the caller reads the outcome from the future.
+        }
+    }
+}

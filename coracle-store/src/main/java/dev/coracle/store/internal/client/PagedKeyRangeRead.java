@@ -1,0 +1,76 @@
+package dev.coracle.store.internal.client;
+
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.model.StoreResponse;
+import dev.coracle.store.internal.model.Request;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a key range page by page, in ascending key order and at a single revision. */
+public final class PagedKeyRangeRead {
+    /** How many times a read of the latest revision restarts because that revision was compacted during the read. */
+    private static final int MAX_RESTARTS = 3;
+
+    /** The combined result of all pages, and the ID of the cluster that returned it. */
+    public record Content(long clusterId, Result.Get result) {}
+
+    private final StoreRequestSender requests;
+    private final Op.Get whole;
+    private final CompletableFuture<Content> outcome = new CompletableFuture<>();
+
+    // No locking is needed: the callbacks of the page requests run one at a time.
+    private final List<KeyValue> entries = new ArrayList<>();
+    private Result.@Nullable Get first;
+    private int restarts;
+
+    private PagedKeyRangeRead(StoreRequestSender requests, Op.Get whole) {
+        this.requests = requests;
+        this.whole = whole;
+    }
+
+    public static CompletableFuture<Content> of(StoreRequestSender requests, Op.Get get) {
+        PagedKeyRangeRead read = new PagedKeyRangeRead(requests, get);
+        read.fetch(get);
+        return read.outcome;
+    }
+
+    private void fetch(Op.Get rest) {
+        requests.scheduler()
+                .whenDone(
+                        requests.ask(new Request.Page(rest)),
+                        (reply, failure) -> {
+                            if (failure == null) {
+                                onPage((StoreResponse.Ran) reply);
+                            } else if (StoreFailures.is(StoreException.Kind.COMPACTED, failure)
+                                    && whole.revision() <= 0
+                                    && restarts++ < MAX_RESTARTS) {
+                                entries.clear();
+                                first = null;
+                                fetch(whole);
+                            } else {
+                                outcome.completeExceptionally(failure);
+                            }
+                        },
+                        StoreCallbackScheduler.failing(outcome));
+    }
+
+    private void onPage(StoreResponse.Ran reply) {
+        Result.Get page = (Result.Get) reply.result().results().get(0);
+        Result.Get head = first == null ? page : first;
+        first = head;
+        entries.addAll(page.entries());
+        if (!page.more() || entries.size() == whole.limit()) {
+            outcome.complete(new Content(
+                    reply.clusterId(), new Result.Get(head.revision(), entries, head.count(), page.more())));
+            return;
+        }
+        fetch(whole.withSpan(whole.span().after(entries.get(entries.size() - 1).key()))
+                .atRevision(whole.revision() > 0 ? whole.revision() : head.revision())
+                .withLimit(whole.limit() > 0 ? whole.limit() - entries.size() : 0));
+    }
+}

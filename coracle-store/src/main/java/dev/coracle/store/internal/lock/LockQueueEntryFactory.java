@@ -1,0 +1,41 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Creates this process's entries for lock queues ({@link LockQueueEntry}s), and gives each entry a unique key. Thread-safe.
+ */
+final class LockQueueEntryFactory {
+
+    private final StoreRequestSender requests;
+    private final AtomicLong numbers = new AtomicLong();
+
+    // Separate throttles, so that a release never waits behind a burst of new acquisitions.
+    private final LockRequestThrottle puts;
+    private final LockRequestThrottle deletes;
+
+    private volatile boolean everAnswered;
+
+    LockQueueEntryFactory(StoreRequestSender requests) {
+        this.requests = requests;
+        puts = new LockRequestThrottle(requests.scheduler());
+        deletes = new LockRequestThrottle(requests.scheduler());
+    }
+
+    LockQueueEntry create(ProcessLease lease, LockGrantPolicy admission) {
+        ByteString id = ByteString.copyFromUtf8(Long.toHexString(lease.id) + "-" + numbers.incrementAndGet());
+        ByteString key = admission.holders().key().concat(id);
+        return new LockQueueEntry(lease, key, admission.waiters().key().concat(id), requests, puts, deletes);
+    }
+
+    boolean wasAnswered() {
+        return everAnswered;
+    }
+
+    /** Records that the cluster has responded to an acquisition of this process. */
+    void onAnswer() {
+        everAnswered = true;
+    }
+}

@@ -1,0 +1,294 @@
+package dev.coracle.store.internal.lock;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.RequestObserver;
+import dev.coracle.store.Compare;
+import dev.coracle.store.KeyValue;
+import dev.coracle.store.Op;
+import dev.coracle.store.Result;
+import dev.coracle.store.Span;
+import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.StoreResponse;
+import dev.coracle.store.internal.model.Request;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * The admission rule of a semaphore. Waiters queue as they do for a lock. Only the first waiter watches the holders,
+ * and when a permit is free, it exchanges its waiting key for a holder's key. A handover therefore takes a constant
+ * number of requests, however long the queue is. If several permits are free, the first waiter also exchanges the keys
+ * of the waiters behind it.
+ *
+ * <p>Invariant: a claim is admitted only if the number of older claims that still exist is less than the number of
+ * permits. That number never rises, so it need not be checked again when the keys are exchanged.
+ *
+ * <p>The number of permits is part of each key. Checking that two key ranges are empty then shows that all users agree
+ * on the number, whereas comparing values would scan the whole queue.
+ */
+final class SemaphoreGrantPolicy implements LockGrantPolicy {
+    /**
+     * The value of a waiter's key that allows another waiter to grant it a permit, by replacing that key with a
+     * holder's key. Older versions leave the value empty, because they would treat the removal of their waiting key as
+     * losing their place in the queue.
+     */
+    static final ByteString EXCHANGEABLE = ByteString.copyFromUtf8("1");
+
+    /**
+     * The maximum number of waiters to which the first waiter in the queue grants permits, including itself. The waiter
+     * that becomes first afterward grants any remaining permits.
+     */
+    private static final int MAX_GROUP = 256;
+
+    private final int permits;
+    private final StoreRequestSender requests;
+
+    /** The range of this semaphore's keys, whatever number of permits they specify. */
+    private final Span named;
+
+    /** The range of this semaphore's keys that specify the same number of permits as this instance. */
+    private final Span agreeing;
+
+    private final Span holders;
+    private final Span waiters;
+
+    /**
+     * Creates the admission rule of a semaphore.
+     *
+     * @param name the semaphore's name, already escaped
+     */
+    SemaphoreGrantPolicy(String name, int permits, StoreRequestSender requests) {
+        if (permits < 1) {
+            throw new IllegalArgumentException("permits: " + permits + " must be at least 1");
+        }
+        this.permits = permits;
+        this.requests = requests;
+        String prefix = StructureKeyNaming.SEMAPHORES + name + "/";
+        named = Span.prefix(StructureKeyNaming.utf8("name", prefix));
+        agreeing = Span.prefix(prefix + permits + "/");
+        holders = Span.prefix(prefix + permits + "/" + StructureKeyNaming.HELD);
+        waiters = Span.prefix(prefix + permits + "/" + StructureKeyNaming.WAITING);
+    }
+
+    @Override
+    public Span holders() {
+        return holders;
+    }
+
+    @Override
+    public Span waiters() {
+        return waiters;
+    }
+
+    @Override
+    public Span rivals() {
+        return waiters;
+    }
+
+    @Override
+    public boolean admitsGroups() {
+        return permits > 1;
+    }
+
+    /**
+     * Checks whether a permit appears to be free, before a call with a zero timeout writes its key. Such a call must
+     * delete its key again if it finds no free permit. Without this check, many such short-lived keys could keep each
+     * other from acquiring free permits.
+     */
+    @Override
+    public CompletableFuture<Boolean> mayBeFree() {
+        return requests.scheduler()
+                .map(
+                        requests.ask(new Request.Read(Op.all(count(agreeing)))),
+                        reply -> countOf(((StoreResponse.Ran) reply).result()) < permits);
+    }
+
+    @Override
+    public Op.Txn entry(Op.Put put, boolean waits) {
+        return ifAllAgree().then(put, count(agreeing));
+    }
+
+    @Override
+    public boolean isFree(Result.Txn entered) {
+        requireAgreement(entered);
+        return countOf(entered) <= permits;
+    }
+
+    /** Returns the number of permits that have no holder. Blocks until the cluster responds. */
+    int available() {
+        StoreResponse reply = requests.scheduler()
+                .join(requests.traces()
+                        .of(
+                                RequestObserver.Kind.QUERY,
+                                () -> requests.ask(new Request.Read(ifAllAgree().then(count(holders))))));
+        Result.Txn result = ((StoreResponse.Ran) reply).result();
+        requireAgreement(result);
+        return (int) Math.max(0, permits - countOf(result));
+    }
+
+    private Op.Txn ifAllAgree() {
+        Span below = new Span(named.key(), agreeing.key());
+        Span above = new Span(agreeing.end(), named.end());
+        return Op.when(Compare.absent(below), Compare.absent(above))
+                .otherwise(Op.get(below).withLimit(1), Op.get(above).withLimit(1));
+    }
+
+    private void requireAgreement(Result.Txn result) {
+        if (!result.succeeded()) {
+            ByteString other = result.results().stream()
+                    .flatMap(got -> ((Result.Get) got).entries().stream())
+                    .findFirst()
+                    .orElseThrow()
+                    .key();
+            String theirs = other.substring(named.key().size()).toStringUtf8().split("/", -1)[0];
+            throw new StoreException(
+                    StoreException.Kind.INVALID,
+                    "permits: " + permits + " differs from the " + StructureKeyNaming.quote(ByteString.copyFromUtf8(theirs))
+                            + " with which others hold or await " + StructureKeyNaming.quote(named.key())
+                            + "; use the same number everywhere, or wait until nobody uses the semaphore");
+        }
+    }
+
+    private static Op count(Span span) {
+        return Op.get(span).withContent(Op.Get.Content.COUNT);
+    }
+
+    /** Returns the result of the {@link #count} operation at the end of a transaction. */
+    private static long countOf(Result.Txn result) {
+        return ((Result.Get) result.results().get(result.results().size() - 1)).count();
+    }
+
+    @Override
+    public CompletableFuture<OptionalLong> admit(LockQueueEntry claim, long createRevision, boolean free) {
+        Exchange exchange = new Exchange(claim, createRevision);
+        if (free) {
+            exchange.take();
+        } else {
+            exchange.awaitRoom();
+        }
+        return exchange.token;
+    }
+
+    /** Returns the operations that replace a waiter's key with a holder's key. */
+    private Op[] exchangeOf(ByteString waitingKey, long lease) {
+        ByteString key = holders.key().concat(waitingKey.substring(waiters.key().size()));
+        return new Op[] {
+            Op.delete(Span.of(waitingKey)), Op.put(key, ByteString.EMPTY).withLease(lease)
+        };
+    }
+
+    /**
+     * Grants a permit to another waiter by replacing its waiting key with a holder's key. A failure is ignored, because
+     * that waiter then takes a permit itself once it is first in the queue.
+     */
+    private void admitOther(KeyValue waiter) {
+        Op.Txn exchange = Op.when(Compare.createRevision(Span.of(waiter.key()), waiter.createRevision()))
+                .then(exchangeOf(waiter.key(), waiter.lease()));
+        var unused = requests.once(new Request.Write(exchange), requests.timeout());
+    }
+
+    /** Turns one waiter into a holder. */
+    private final class Exchange {
+        final CompletableFuture<OptionalLong> token = new CompletableFuture<>();
+
+        private final LockQueueEntry claim;
+
+        /**
+         * The base transaction for this waiter's requests. Its condition is that the waiter's key still exists, so it
+         * is safe to run twice or after the waiter has given up.
+         */
+        private final Op.Txn whileWaiting;
+
+        Exchange(LockQueueEntry claim, long createRevision) {
+            this.claim = claim;
+            whileWaiting = Op.when(Compare.createRevision(Span.of(claim.waitingKey), createRevision))
+                    .otherwise(Op.get(Span.of(claim.key)));
+        }
+
+        void awaitRoom() {
+            run(requests.ask(new Request.Read(whileWaiting.then(count(waiters), count(holders)))), result -> {
+                long free = permits - countOf(result);
+                long room = Math.min(free, ((Result.Get) result.results().get(0)).count());
+                if (room > 1) {
+                    takeWithOthers(Math.min(room, MAX_GROUP));
+                } else if (room == 1) {
+                    take();
+                } else {
+                    // The range includes the waiter's own key, so that the poll also ends when the waiter leaves.
+                    Request.Cursor next = new Request.Cursor(claim.lease.clusterId, result.revision() + 1, 0);
+                    step(requests.polls().poll(new Request.AwaitChanges(agreeing, next)), changes -> awaitRoom());
+                }
+            });
+        }
+
+        /**
+         * Grants permits to this waiter and to those behind it, up to the given total. The waiters are listed only now,
+         * in a separate read, because listing them scans the whole queue.
+         */
+        private void takeWithOthers(long room) {
+            Op.Get oldest =
+                    Op.get(waiters).sortedBy(Op.Get.Sort.CREATE_REVISION, false).withLimit(room);
+            run(requests.ask(new Request.Read(whileWaiting.then(oldest, count(holders)))), result -> {
+                take();
+                ((Result.Get) result.results().get(0))
+                        .entries().stream()
+                                .limit(Math.max(0, permits - countOf(result)))
+                                .filter(waiter -> waiter.value().equals(EXCHANGEABLE)
+                                        && !waiter.key().equals(claim.waitingKey))
+                                .forEach(SemaphoreGrantPolicy.this::admitOther);
+            });
+        }
+
+        void take() {
+            Op.Txn exchange = whileWaiting.then(exchangeOf(claim.waitingKey, claim.lease.id));
+            run(
+                    requests.once(new Request.Write(exchange), requests.timeout()),
+                    result -> token.complete(OptionalLong.of(result.revision())));
+        }
+
+        /**
+         * Handles the response to a transaction built from {@link #whileWaiting}, and calls {@code stillWaiting} if the
+         * waiter's key existed.
+         */
+        private void run(CompletableFuture<StoreResponse> request, Consumer<Result.Txn> stillWaiting) {
+            step(request, reply -> {
+                StoreResponse.Ran ran = (StoreResponse.Ran) reply;
+                if (ran.clusterId() != claim.lease.clusterId) {
+                    claim.lease.abandon(ProcessLease.ENDED);
+                    token.complete(OptionalLong.empty());
+                } else if (ran.result().succeeded()) {
+                    stillWaiting.accept(ran.result());
+                } else {
+                    // The waiting key is gone, so check for a holder's key. Another waiter, or an earlier attempt whose
+                    // response was lost, may have created it.
+                    token.complete(((Result.Get) ran.result().results().get(0))
+                            .first()
+                            .map(held -> OptionalLong.of(held.createRevision()))
+                            .orElse(OptionalLong.empty()));
+                }
+            });
+        }
+
+        private void step(CompletableFuture<StoreResponse> request, Consumer<StoreResponse> next) {
+            requests.scheduler()
+                    .whenDone(
+                            request,
+                            (reply, failure) -> {
+                                if (claim.lost.isDone()) {
+                                    token.complete(OptionalLong.empty());
+                                } else if (failure == null) {
+                                    next.accept(reply);
+                                } else if (StoreFailures.is(StoreException.Kind.COMPACTED, failure)) {
+                                    awaitRoom();
+                                } else {
+                                    token.completeExceptionally(failure);
+                                }
+                            },
+                            StoreCallbackScheduler.failing(token));
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package dev.coracle.store.internal.member;
+
+import com.google.protobuf.ByteString;
+import dev.coracle.store.Op;
+import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreState;
+
+/**
+ * A small amount of extra heap that keeps locks working while the store is full and other writes are refused. Its usage
+ * is measured from the moment at which this member first finds the store over its heap limit. It is therefore available
+ * even if an older version let the store grow far beyond that limit. Thread-safe.
+ */
+final class ReservedHeapForLocks {
+    private static final ByteString PROCESSES = ByteString.copyFromUtf8(StructureKeyNaming.PROCESSES);
+    private static final ByteString SHEDLOCK = ByteString.copyFromUtf8(StructureKeyNaming.SHEDLOCK);
+
+    private volatile boolean overLimit;
+
+    /**
+     * The bytes that locks have added since the store went over the limit, minus deletions. Never negative. Guarded by
+     * {@code this}.
+     */
+    private long takenBytes;
+
+    /** Returns whether a command may use the reserve, and records whether the store is over the limit. */
+    boolean admits(Request request, HeapBudget tightest, StoreState state) {
+        if (tightest.freeBytes(state) > 0) {
+            overLimit = false;
+            return false;
+        }
+        synchronized (this) {
+            takenBytes = overLimit ? takenBytes : 0;
+            overLimit = true;
+            return takenBytes < tightest.lockRoomBytes() && isOfLock(request);
+        }
+    }
+
+    /**
+     * Updates the usage of the heap reserve for locks after a command was applied. While the store is over its heap
+     * limit, lock commands increase the usage and deletions decrease it. Other writes do not affect it.
+     */
+    void applied(Request request, StoreState before, StoreState after) {
+        long growth = after.live().atMost() - before.live().atMost();
+        if (overLimit && (growth < 0 || isOfLock(request))) {
+            synchronized (this) {
+                takenBytes = Math.max(0, takenBytes + growth);
+            }
+        }
+    }
+
+    private static boolean isOfLock(Request request) {
+        return request instanceof Request.Grant
+                || (request instanceof Request.Write write
+                        && WriteHeapCostEstimator.of(write) <= HeapBudget.SMALL_BYTES
+                        && addsOnlyLocks(write.txn()));
+    }
+
+    private static boolean addsOnlyLocks(Op op) {
+        if (op instanceof Op.Txn txn) {
+            return txn.success().stream().allMatch(ReservedHeapForLocks::addsOnlyLocks)
+                    && txn.failure().stream().allMatch(ReservedHeapForLocks::addsOnlyLocks);
+        } else if (op instanceof Op.Put put) {
+            boolean expires = put.lease() != 0 || put.ttlMillis() != 0;
+            return (put.keepValue() && put.keepLease())
+                    || (expires && (put.key().startsWith(PROCESSES) || put.key().startsWith(SHEDLOCK)))
+                    || (put.lease() != 0 && StructureKeyNaming.isQueueKey(put.key(), put.lease()));
+        }
+        return !(op instanceof Op.Add);
+    }
+}

@@ -1,0 +1,59 @@
+package dev.coracle.store.internal.model;
+
+import com.google.protobuf.ByteOutput;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Extracts the backing array of a key's {@link ByteString} without copying, so that the key tree and the entry can
+ * share it.
+ */
+final class KeyBackingArrayAccessor extends ByteOutput {
+    private final int size;
+    private byte @Nullable [] whole;
+
+    private KeyBackingArrayAccessor(int size) {
+        this.size = size;
+    }
+
+    /**
+     * Returns a key's bytes, which the caller must not modify. They are copied unless the key wraps exactly one array,
+     * as every decoded key does.
+     */
+    static byte[] of(ByteString key) {
+        KeyBackingArrayAccessor bytes = new KeyBackingArrayAccessor(key.size());
+        try {
+            UnsafeByteOperations.unsafeWriteTo(key, bytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.whole == null ? key.toByteArray() : bytes.whole;
+    }
+
+    /**
+     * Keeps the array if it is the whole key. Of a {@link ByteOutput}'s methods, only {@code writeLazy} may retain its
+     * argument.
+     */
+    @Override
+    public void writeLazy(byte[] array, int offset, int length) {
+        if (length == size && array.length == size) {
+            whole = array;
+        }
+    }
+
+    @Override
+    public void writeLazy(ByteBuffer buffer) {}
+
+    @Override
+    public void write(byte value) {}
+
+    @Override
+    public void write(byte[] array, int offset, int length) {}
+
+    @Override
+    public void write(ByteBuffer buffer) {}
+}
