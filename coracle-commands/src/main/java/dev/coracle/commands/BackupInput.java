@@ -11,8 +11,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Reads a backup from a file, a named pipe or standard input. A backup marks its own end, so reaching the end of the
- * stream means that it is truncated and throws {@link EOFException}.
+ * Reads a backup from a file, a named pipe or standard input. The backup format has an explicit end marker, so a reader
+ * never needs to reach the end of the stream. If it does, the backup is truncated, and this stream throws
+ * {@link EOFException}.
  */
 final class BackupInput extends InputStream {
     static final String DESCRIPTION = "The backup: a file, a named pipe, or - for the standard input.";
@@ -25,7 +26,8 @@ final class BackupInput extends InputStream {
     BackupInput(Path path) {
         this.path = path;
         try {
-            // The stream from Files.newInputStream seeks, which fails on a pipe.
+            // Use FileInputStream, because the stream from Files.newInputStream tries to seek, which fails on a named
+            // pipe.
             in = new BufferedInputStream(isStandardInput() ? System.in : new FileInputStream(path.toFile()));
         } catch (IOException e) {
             throw new CommandFailedException(

@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class BackupTarget {
     private static final int FILE_ATTEMPTS = 3;
 
-    /** The file type mask {@code S_IFMT} of stat(2). The next constant is {@code S_IFIFO}, the type of a named pipe. */
+    /** The bit mask for the file type in a file's mode ({@code S_IFMT} in stat(2)). */
     private static final int TYPE_MASK = 0xf000;
 
     private static final int TYPE_PIPE = 0x1000;
@@ -67,7 +67,8 @@ final class BackupTarget {
                     "the standard output is a terminal, which would damage the backup: redirect it, and give docker, kubectl or ssh no -t");
         }
         PrintStream out = System.out;
-        // The application that embeds this command may log to standard output, which would corrupt the backup.
+        // Redirect System.out to standard error while the backup is written to standard output. Otherwise, log output
+        // from the application that embeds this command would corrupt the backup.
         System.setOut(System.err);
         try {
             writeStream("standard output", new CheckedOutput(out));
@@ -114,7 +115,7 @@ final class BackupTarget {
         Disk disk = new FileDisk();
         Path unfinished = folder.resolve(
                 file.getFileName() + "." + Long.toHexString(UUID.randomUUID().getLeastSignificantBits()) + ".tmp");
-        // Finally blocks do not run on SIGTERM.
+        // Delete the temporary file in a shutdown hook too, because the finally block does not run on SIGTERM.
         unfinished.toFile().deleteOnExit();
         try {
             try (DiskFile created = disk.open(unfinished, Disk.Mode.CREATE_NEW)) {
@@ -129,12 +130,13 @@ final class BackupTarget {
     }
 
     /**
-     * Downloads the backup into the file, and retries if the sending member fails halfway. A member that has found a
-     * damaged file refuses the retry immediately, so another member is asked.
+     * Downloads a backup into the given file, and starts again if the sending member fails halfway. If that member
+     * failed because its own files are damaged, it refuses the next request, so the retry goes to another member.
      */
     private void fetch(Path file, int attempts) throws IOException, StartException, StorageException {
         for (int attempt = 1; ; attempt++) {
-            // Omit CREATE, which could recreate the file after the shutdown hook has deleted it.
+            // Open the temporary file without the CREATE option, so that it is not created again after the shutdown
+            // hook has deleted it.
             Progress out = new Progress(
                     Files.newOutputStream(file, StandardOpenOption.TRUNCATE_EXISTING),
                     command.commandLine().getErr());

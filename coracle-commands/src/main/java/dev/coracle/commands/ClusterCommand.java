@@ -155,8 +155,8 @@ public final class ClusterCommand implements Runnable {
         }
 
         /**
-         * Opens the remaining host directories recursively, so that each one is closed again, and writes the backup
-         * once all are open.
+         * Opens the data directories of all stopped hosts, and writes one backup from them. Each recursive call opens
+         * one more directory in a try-with-resources block, so that all of them are closed afterward.
          */
         private void backupStopped(List<StoppedHost> open, OutputStream out, BackupOptions options)
                 throws IOException, StartException, StorageException {
@@ -181,8 +181,8 @@ public final class ClusterCommand implements Runnable {
                 try {
                     client.backup(out);
                 } catch (IOException e) {
-                    // Hosts refuse a single-group backup request before anything is written, so retry with a host
-                    // client.
+                    // The cluster may consist of hosts, which refuse the backup request for a standalone member.
+                    // Nothing has been written in that case, so retry with a host client.
                     if (!RunningCluster.areHosts(client) && !Phrase.IS_HOST.isIn(e.getMessage())) {
                         throw e;
                     }
@@ -200,7 +200,7 @@ public final class ClusterCommand implements Runnable {
                     List<String> doubts = new ArrayList<>();
                     List<String> existing = GroupChoice.existing(hosts, doubts::add);
                     if (doubts.isEmpty()) {
-                        // Throws if a name in --without matches no group.
+                        // Called only for validation: it throws if a name given with --without matches no group.
                         options.keep(existing);
                     }
                 }

@@ -86,8 +86,8 @@ final class ClusterOperations {
         }
 
         /**
-         * Prints warnings about how replicas are spread over zones. A risky layout is not a failure, so it does not
-         * affect the exit status.
+         * Prints warnings about how replicas are spread over availability zones. These warnings are only advice, so
+         * they do not affect the exit status.
          */
         private void printZoneAdvice(PrintWriter out) throws IOException {
             try (HostClient hosts = cluster.openHosts()) {
@@ -96,7 +96,8 @@ final class ClusterOperations {
                         .warnings()
                         .forEach(advice -> out.println("advice: " + GroupTable.visible(advice)));
             } catch (CommandFailedException unknown) {
-                // Hosts that run an older version do not report their placement.
+                // Ignore the failure and print no advice, because hosts with an older version do not support the
+                // placement request.
             }
         }
     }
@@ -276,8 +277,8 @@ final class ClusterOperations {
         }
 
         /**
-         * Returns whether this change takes away the member's vote. If so, a host must first leave all its groups,
-         * which takes longer.
+         * Returns whether this change demotes or removes a voter. For a host, such a change needs a longer timeout,
+         * because the host must first hand over its replicas of all groups.
          */
         boolean takesVote() {
             return false;
@@ -351,7 +352,8 @@ final class ClusterOperations {
                 }
                 Confirmation.allowCancel(out, yes || harm.isEmpty());
                 RunningCluster.await(hosts.removeLost(id));
-                // Hosts that run an older version do not report placement obstacles.
+                // Also list the reasons why replicas cannot be placed. Ignore a failure, because hosts with an older
+                // version do not support this request.
                 hosts.placement()
                         .thenApply(PlacementStatus::obstacles)
                         .exceptionally(unknown -> List.of())

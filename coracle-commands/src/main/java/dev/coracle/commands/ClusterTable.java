@@ -44,8 +44,9 @@ final class ClusterTable {
     }
 
     /**
-     * Returns the row for a host. It shows group counts instead of log indexes and leadership, which describe only the
-     * root group and would be mistaken for those of the application's groups.
+     * Returns the table row for a host. The row shows counts of the host's groups instead of log indexes and
+     * leadership. A host's own indexes and leadership belong to the internal root group, and would be mistaken for
+     * those of the application's groups.
      */
     private static List<String> hostRow(MemberReport report) {
         Member host = report.member();
@@ -84,8 +85,9 @@ final class ClusterTable {
     }
 
     /**
-     * Returns one line for each size limit of the state, as reported by the member that has applied the most entries.
-     * Hosts have different groups, so for them it lists the limits that are closest to being reached.
+     * Returns one line for each size limit of the replicated state, showing how much of it is used. The figures come
+     * from the member that has applied the most entries. In a cluster of hosts, which has limits for many groups, only
+     * the limits that are closest to being reached are listed.
      */
     static List<String> usage(List<MemberReport> reports) {
         Map<String, Usage> byName = new LinkedHashMap<>();
@@ -106,8 +108,9 @@ final class ClusterTable {
     }
 
     /**
-     * Returns whether to print a usage. Every group with effects has three limits of its own, and these are shown only
-     * when more than 1% is used.
+     * Returns whether a resource's usage should be printed. The limits for pending events and messages, for timers and
+     * for idempotency keys exist in many groups, so they are printed only if more than 1% is used. All other limits are
+     * always printed.
      */
     private static boolean isWorthALine(Usage usage) {
         return usage.usedBytes() > usage.limitBytes() / 100

@@ -16,10 +16,11 @@ final class Confirmation {
     private Confirmation() {}
 
     /**
-     * Waits ten seconds so that a user at a terminal can cancel with Ctrl-C, unless {@code yes} is set. It does not
-     * prompt, because scripts run these commands without {@code --yes}, even at terminals.
+     * Waits ten seconds before a destructive operation, so that a user at a terminal can cancel it with Ctrl-C. Returns
+     * immediately if {@code yes} is set or there is no terminal. This method waits instead of prompting, because a
+     * prompt would block scripts that run at a terminal without {@code --yes}.
      */
-    @SuppressWarnings("SystemConsoleNull") // Java 22 to 24 always have a console, where a script merely waits.
+    @SuppressWarnings("SystemConsoleNull") // Never null on Java 22 to 24; scripts just wait there.
     static void allowCancel(PrintWriter out, boolean yes) {
         out.flush();
         if (yes || System.console() == null) {

@@ -4,8 +4,8 @@ import dev.coracle.StoreRevisions;
 import picocli.CommandLine.Option;
 
 /**
- * The options shared by {@code restore}, {@code restore-groups} and {@code recover}, which control how events and store
- * revisions continue afterward.
+ * The options shared by the {@code restore}, {@code restore-groups} and {@code recover} commands. They control whether
+ * event publishing resumes immediately, and at which revision number a key-value store continues.
  */
 final class Continuation {
     @Option(

@@ -90,8 +90,8 @@ final class EffectsCommand extends ClusterOperations.Operation {
                     "--group: name one group or shard, such as accounts/3, since each has its own ids and gaps");
         }
         try (HostClient hosts = cluster.openHosts()) {
-            // Searching for message gaps also tells each sending group about its own. If the search fails, the rest of
-            // the status is still available.
+            // Run a search for message gaps first, because each sending group learns of its gaps from that search and
+            // then includes them in its status. Ignore a failure, because the rest of the status is still useful.
             hosts.gaps().handle((report, failure) -> report).join();
         }
         return groups.forEach(
@@ -116,13 +116,15 @@ final class EffectsCommand extends ClusterOperations.Operation {
     }
 
     /**
-     * Prints the gaps that a restore or recovery has left in the messages between groups. A failed search only prints a
-     * warning, because the restore or recovery itself has succeeded.
+     * Prints the pairs of groups that disagree, after a restore or recovery, about which messages were delivered
+     * between them. If the search for such gaps fails, only a warning is printed, because the restore or recovery
+     * itself has succeeded.
      */
     static void warnOfGaps(HostClient hosts, PrintWriter out) {
         try {
             GapReport report = RunningCluster.await(hosts.gaps());
-            // Retry, because the new groups may still be electing their leaders.
+            // Repeat the search if some groups could not be checked, because the restored groups may still be electing
+            // their leaders.
             for (int tries = 1; tries < MAX_SEARCHES && !report.problems().isEmpty(); tries++) {
                 report = RunningCluster.await(hosts.gaps());
             }
@@ -152,7 +154,8 @@ final class EffectsCommand extends ClusterOperations.Operation {
     }
 
     /**
-     * Applies the requested changes to one group, prints its effects status, and returns whether the command succeeded.
+     * Performs the requested actions on one group, such as discarding events, and then prints the group's pending
+     * events, messages and timers. Returns whether the command succeeded.
      */
     private boolean perform(EffectsControl effects, EffectId last, Consumer<String> lines) {
         if (topic != null) {
@@ -162,7 +165,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
                 throw new IllegalArgumentException("--drop: \"" + GroupTable.visible(topic)
                         + "\" has no pending events; without options, this command lists the topics that have");
             }
-            // A leader at format level 7 cannot count events.
+            // An older leader (format level 7) cannot count events, so tolerate a failure of the count.
             String count = effects.countEvents(topic, last)
                     .handle((number, failure) -> failure == null ? number.toString() : "an unknown number")
                     .join();
@@ -220,8 +223,9 @@ final class EffectsCommand extends ClusterOperations.Operation {
     }
 
     /**
-     * Returns whether a backlog indicates a failure. Waiting for {@code --release} does not, nor does a short delay of
-     * messages, which happens in every election.
+     * Returns whether a backlog of events or messages should be reported as a failure. A backlog is not a failure if it
+     * is only waiting for the operator's {@code --release}. A short delay of messages is not a failure either, because
+     * it occurs in every election.
      */
     private static boolean fails(EffectsStatus.Backlog backlog, EffectsStatus status) {
         return !backlog.problem().isEmpty()

@@ -44,7 +44,8 @@ final class GroupChoice {
     }
 
     /**
-     * Returns whether the cluster consists of hosts. Fails the command if it does not and {@code --group} was given.
+     * Returns whether the cluster consists of hosts with multiple groups. If it consists of standalone members and
+     * {@code --group} was given, the command fails.
      */
     boolean appliesTo(ClusterClient client) {
         if (isGiven()) {
@@ -64,7 +65,7 @@ final class GroupChoice {
 
     /**
      * Runs the action on each selected group that has a replica on the given host, and returns the exit status. A group
-     * that {@code --group} names exactly is always included.
+     * whose exact name was given with {@code --group} is included even if it has no replica on that host.
      *
      * @param host the host's ID, or 0 for any host
      */

@@ -42,8 +42,9 @@ final class GroupSurvey {
         }
 
         /**
-         * Returns whether this replica should be running but is not. A learner host may have no replica at all and
-         * reports that as starting, which does not count.
+         * Returns whether this replica should be running but is not. A starting replica on a learner host is not
+         * considered missing, because a learner host also reports the state STARTING for groups of which it has no
+         * replica.
          */
         boolean isMissing() {
             return status.state() == GroupStatus.State.STOPPED
@@ -56,7 +57,10 @@ final class GroupSurvey {
     private final List<String> silences = new ArrayList<>();
     private final Map<String, List<Replica>> replicas = new TreeMap<>();
 
-    /** The groups listed in the placement, or an empty list if the placement could not be fetched. */
+    /**
+     * The groups and their assigned hosts according to the cluster's placement status, or an empty list if that status
+     * could not be fetched.
+     */
     private List<PlacementStatus.Group> placed = List.of();
 
     GroupSurvey(List<Member> hosts) {
@@ -73,8 +77,9 @@ final class GroupSurvey {
     }
 
     /**
-     * Queries all hosts concurrently, using a placement request that is already in flight. If that request fails, the
-     * survey covers only the groups on the hosts that respond.
+     * Queries all hosts concurrently for the status of their groups, and returns the combined result. The complete list
+     * of groups comes from the given {@code placement} future. If that future fails, the result covers only the groups
+     * on the hosts that respond.
      */
     static GroupSurvey ask(HostClient client, @Nullable String name, CompletableFuture<PlacementStatus> placement) {
         GroupSurvey survey = new GroupSurvey(RunningCluster.await(client.members()));
@@ -133,8 +138,8 @@ final class GroupSurvey {
     }
 
     /**
-     * Returns the IDs of each group's voters. If no replica reports the voters, all hosts that have a replica according
-     * to the placement are used.
+     * Returns the host IDs of each group's voters, by group name. If no replica of a group has reported its voters, all
+     * hosts to which the group is assigned are assumed to be voters.
      */
     Map<String, List<Long>> voters() {
         Map<String, List<Long>> voters = new TreeMap<>();
@@ -191,8 +196,9 @@ final class GroupSurvey {
     }
 
     /**
-     * Returns how many more voters can fail when those with a hung state machine count as failed. The leader still
-     * counts such a voter, because it stores entries, but it could not take over.
+     * Returns how many more voters the group can lose, if voters with a hung state machine are counted as already lost.
+     * The leader's own figure counts such voters as healthy because they still store log entries, but they could not
+     * take over as leader.
      */
     private static int spareMachines(List<Long> voters, List<Replica> replicas) {
         long hung = replicas.stream()
@@ -203,9 +209,12 @@ final class GroupSurvey {
     }
 
     /**
-     * Returns {@code named} if that host is confirmed as the leader, and otherwise 0. It is confirmed if it reports
-     * leading, or if it did not respond and a voter names it. Non-voters are ignored: they never campaign, so they keep
-     * naming a leader that stepped down long ago.
+     * Returns the host ID {@code named} if the replicas' reports confirm that this host leads the group, and otherwise
+     * 0. The host is confirmed if it reports being the leader itself. If it did not respond, it is confirmed if a voter
+     * reports it as the leader.
+     *
+     * <p>Reports from non-voters are ignored. They never start elections, so they may still name a leader that stepped
+     * down long ago.
      */
     private long confirmedLeader(long named, List<Replica> replicas) {
         boolean answered = answers.keySet().stream().anyMatch(host -> host.id() == named);
@@ -221,8 +230,8 @@ final class GroupSurvey {
     }
 
     /**
-     * Returns one sentence for each problem found. Tolerating no failure is not a problem for a group with only one or
-     * two voters.
+     * Returns one sentence for each problem found in the groups. A group that cannot tolerate any failure is reported
+     * only if it has at least three voters.
      */
     List<String> problems() {
         List<String> problems = new ArrayList<>(silences);

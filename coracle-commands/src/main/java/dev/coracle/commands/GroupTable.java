@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Formats a {@link GroupSurvey}, as tables or as JSON. */
+/** Formats the status of all groups, as collected in a {@link GroupSurvey}, as tables or as JSON. */
 final class GroupTable {
     private static final int WORST = 50;
     private static final Pattern INVISIBLE = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
@@ -25,7 +25,7 @@ final class GroupTable {
     private GroupTable() {}
 
     /**
-     * Formats the survey as human-readable tables and returns their lines.
+     * Formats the collected status of the groups as human-readable tables, and returns their lines.
      *
      * @param name the group whose replicas to list, or null to list the hosts and the least healthy groups
      */
@@ -117,9 +117,9 @@ final class GroupTable {
     }
 
     /**
-     * Formats the survey as a JSON object.
+     * Formats the collected status of the groups as a JSON object.
      *
-     * @param name a group whose replicas to include as well, or null
+     * @param name a group whose individual replicas to include as well, or null
      */
     static String json(GroupSurvey survey, @Nullable String name) {
         ObjectNode json = new ObjectMapper().createObjectNode();

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 /** Verifies the files of a host, which may be running, and names the groups that are damaged. */
 final class HostCheck {
     /**
-     * The number of consecutive checks that must find the same group damaged before it is reported. A running host
-     * deletes files, which can look like damage.
+     * The number of consecutive checks that must find a group damaged before the damage is reported. One check is not
+     * enough, because a running host may delete files during the check, which looks like damage.
      */
     private static final int ATTEMPTS = 3;
 
@@ -31,7 +31,10 @@ final class HostCheck {
     private final Path directory;
     private final Map<Path, String> names = new TreeMap<>();
 
-    /** The groups that every attempt so far has found damaged, by their storage key. */
+    /**
+     * The groups that every check so far has found damaged. The map's key is the numeric ID under which the host stores
+     * the group's log and directory.
+     */
     private final Map<Long, Damage> damaged = new TreeMap<>();
 
     private HostCheck(Disk disk, Path directory) {
@@ -39,7 +42,10 @@ final class HostCheck {
         this.directory = directory;
     }
 
-    /** Verifies a host's data directory. The report calls it usable if the host and all its replicas would start. */
+    /**
+     * Verifies a host's data directory. The returned report marks the directory as usable only if the host and all its
+     * replicas would be able to start from it.
+     */
     static WalVerify.Report verify(Disk disk, Path directory) {
         return new HostCheck(disk, directory).run();
     }

@@ -13,8 +13,8 @@ final class HostLoss {
     private HostLoss() {}
 
     /**
-     * Returns one line for each kind of consequence, listing the affected groups. The list is empty if every group
-     * keeps a responsive majority.
+     * Returns warnings about the groups that would be left without a responsive majority if the given lost host were
+     * removed. Groups that are affected in the same way share one line. The list is empty if no group is affected.
      */
     static List<String> lines(long lost, GroupSurvey survey) {
         Set<Long> left = new HashSet<>();

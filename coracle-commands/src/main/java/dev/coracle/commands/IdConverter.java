@@ -3,7 +3,10 @@ package dev.coracle.commands;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Parses a member ID. The error message addresses the common mistake of passing an address instead. */
+/**
+ * Parses a member ID from the command line. If parsing fails, the error message explains that an ID is expected,
+ * because users often pass an address by mistake.
+ */
 final class IdConverter implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {

@@ -5,8 +5,8 @@ import java.io.PrintWriter;
 import java.util.function.Consumer;
 
 /**
- * Prints the last event of each state that is restored or recovered. Unless {@code --publish} was given, it first
- * explains that publishing is on hold until the operator releases it.
+ * Prints, for each restored or recovered group, the last emitted event that its state still contains. Unless
+ * {@code --publish} was given, it first prints a note that event publishing is suspended until the operator resumes it.
  */
 final class LastEvents implements Consumer<LastEvent> {
     private final PrintWriter out;

@@ -34,10 +34,16 @@ import picocli.CommandLine.ParameterException;
 public class OptionsFromEnvironment implements IParameterPreprocessor {
     private static final Pattern OPTION = Pattern.compile("(?<![\\w-])--[\\w-]+");
 
-    /** The source of each option that was not given on the command line, by option name. */
+    /**
+     * For each option that was not given on the command line, a description of where its value came from, such as an
+     * environment variable. Keyed by option name.
+     */
     private final Map<String, String> sources = new LinkedHashMap<>();
 
-    /** Maps every name of an option that is set to the name that was actually used. */
+    /**
+     * For options that have several names (aliases), maps each name to the name with which the user actually set the
+     * option.
+     */
     private Map<String, String> usedNames = Map.of();
 
     /**
@@ -47,7 +53,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     public OptionsFromEnvironment() {}
 
     @Override
-    @SuppressWarnings("JdkObsolete") // The type is picocli's.
+    @SuppressWarnings("JdkObsolete") // Picocli's interface requires a Stack.
     public final boolean preprocess(
             Stack<String> arguments, CommandSpec command, @Nullable ArgSpec unused, Map<String, Object> info) {
         Options options = new Options(arguments, command);
@@ -105,8 +111,9 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     }
 
     /**
-     * Returns an error message with a note on the source of each option that it mentions and that was not given on the
-     * command line. An option with several names is referred to by the name that was used to set it.
+     * Adds a note to an error message that says where the values of the options mentioned in it came from, such as an
+     * environment variable. Options that were given on the command line get no note. If an option has several names,
+     * the message is changed to use the name with which the option was set.
      */
     public String withSources(String error) {
         String text = OPTION.matcher(error)
@@ -190,7 +197,8 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             for (OptionSpec option : open) {
                 for (String name : longNames(option)) {
                     String value = source.apply(name);
-                    // A flag set to false does not conflict with a mutually exclusive option, so skip it.
+                    // Skip a flag that is set to false if a mutually exclusive option is already set. The flag has no
+                    // effect, but picocli would report a conflict.
                     boolean redundant = option.typeInfo().isBoolean()
                             && "false".equalsIgnoreCase(value)
                             && isExcluded(option, command.argGroups());

@@ -92,8 +92,8 @@ final class PlacementOperations {
                     out.println(ClusterTable.name(id) + " has no replicas any more");
                     return 0;
                 } catch (CommandFailedException unfinished) {
-                    // Moving large replicas can outlast the request timeout, so keep waiting while moves are in
-                    // progress.
+                    // The request may time out while large replicas are still being moved. Check the placement, and
+                    // keep waiting as long as moves are in progress.
                     PlacementStatus status = RunningCluster.await(hosts.placement());
                     PlacementStatus.Host host = status.hosts().stream()
                             .filter(each -> each.id() == id)

@@ -32,8 +32,8 @@ final class Progress extends FilterOutputStream {
     }
 
     /**
-     * Returns the exception of a failed write, or {@code reported} if no write has failed. The code that produced the
-     * data may have wrongly blamed its own source for a write error.
+     * Returns the exception of a failed write to this stream, or {@code reported} if no write has failed. The write
+     * error takes precedence because the code that produces the data may misreport it as a failure to read its source.
      */
     IOException failureOr(IOException reported) {
         return failure == null ? reported : failure;

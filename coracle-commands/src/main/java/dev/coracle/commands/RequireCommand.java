@@ -6,8 +6,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code cluster require} command, which finalizes an upgrade by raising the format level or application version
- * that all members must have.
+ * The {@code cluster require} command, which finalizes an upgrade by raising the minimum data format version (format
+ * level) or application version that all members must support.
  */
 @Command(
         name = "require",

@@ -18,14 +18,14 @@ final class RestoreUndo {
     private static final String LOCK = "lock";
 
     /**
-     * The marker file that keeps a member from starting with partly restored data. It is therefore deleted after the
-     * data.
+     * The name of the marker file whose presence prevents a member from starting with partly restored data. The cleanup
+     * therefore deletes this file only after the data.
      */
     private static final String MARKER = "restoring";
 
     /**
-     * The files and directories that a restore may have written before its input ends. Anything else belongs to someone
-     * else and is not deleted.
+     * The names of the files and directories that an interrupted restore may have created in the data directory. The
+     * cleanup deletes only these, so that it never removes unrelated files.
      */
     private static final List<String> PARTS = List.of("wal", "wal.synced", "log", "snap", "checkpoints", "groups");
 

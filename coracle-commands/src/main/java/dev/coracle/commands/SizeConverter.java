@@ -14,7 +14,8 @@ import picocli.CommandLine.TypeConversionException;
  */
 public final class SizeConverter implements ITypeConverter<Long> {
     /**
-     * The syntax of a size, in which a fraction requires a unit. The code that uses the size checks its range and sign.
+     * The syntax of a size argument, such as {@code 4096} or {@code 1.5GiB}. A decimal fraction is allowed only with a
+     * unit. The pattern accepts negative and very large numbers, which are left to the caller to reject.
      */
     private static final Pattern SIZE =
             Pattern.compile("([+-]?[0-9]{1,30}(?:\\.[0-9]{1,9}(?= ?[KMGT]))?)(?: ?B| ?([KMGT])I?B?)?");

@@ -37,7 +37,8 @@ final class VerifyCommand extends ClusterOperations.Operation {
         if (groups.appliesTo(client)) {
             return groups.forEach(cluster, out, (hosts, group) -> {
                 Verification result = RunningCluster.await(hosts.verify(group, timeout));
-                // Omit the digests of groups that agree, since hundreds of them would hide a group that does not.
+                // Print the digests only for groups with a problem. Otherwise, the output for hundreds of consistent
+                // groups would hide the one group whose replicas differ.
                 boolean brief = result.problems().isEmpty();
                 return report(result, brief, line -> out.println(group + ": " + GroupTable.visible(line)));
             });

@@ -171,7 +171,7 @@ public final class WalCommand implements Runnable {
         if (damage.isEmpty()) {
             return report;
         }
-        // Replace the last line, which holds the verdict.
+        // Replace the report's last line, which is its overall verdict, with a verdict about the damaged checkpoint.
         List<String> lines =
                 new ArrayList<>(report.lines().subList(0, report.lines().size() - 1));
         lines.add("damaged: " + damage.get());
@@ -182,7 +182,8 @@ public final class WalCommand implements Runnable {
         try {
             return HostContents.isIn(disk, directory);
         } catch (IOException e) {
-            // Treat it as a single member's directory, whose check then reports that it is unreadable.
+            // The directory cannot be read, so treat it as a standalone member's directory. The check for such a
+            // directory then reports the read error.
             return false;
         }
     }

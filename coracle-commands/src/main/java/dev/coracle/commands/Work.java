@@ -14,8 +14,9 @@ interface Work {
     int run() throws IOException, StartException, StorageException;
 
     /**
-     * Runs a command with the same error handling in any application that embeds it. A failure prints one line to
-     * standard error and returns status 1. An {@code IllegalArgumentException} is reported as a picocli usage error.
+     * Runs the body of a command-line command and returns its exit status. Errors are handled here, so that they look
+     * the same in every application that embeds the command. A failure prints one line to standard error and returns
+     * status 1. An {@code IllegalArgumentException} is reported as a picocli usage error.
      */
     static int run(CommandSpec command, Work work) {
         try {

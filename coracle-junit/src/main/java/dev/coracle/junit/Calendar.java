@@ -32,8 +32,8 @@ final class Calendar implements Clock {
     }
 
     /**
-     * Advances the wall clock, and waits until none of the groups has a due timer. Each status request wakes the
-     * group's leader.
+     * Advances the wall clock, and waits until all timers that are now due in the given groups have fired. It polls
+     * each group's status, which also makes the group's leader notice the new time.
      */
     void advance(Duration duration, List<? extends Raft<?, ?, ?>> groups) {
         if (duration.isNegative()) {

@@ -7,8 +7,8 @@ import dev.coracle.effects.Topic;
 import java.time.Instant;
 
 /**
- * An {@code Effects} implementation that ignores everything, used by {@link SnapshotCheck}. Effects are not part of a
- * state machine's own snapshot.
+ * An {@code Effects} implementation that discards all events, messages and timers. {@link SnapshotCheck} can ignore
+ * them, because they are not part of the snapshot that the state machine writes.
  */
 record DiscardedEffects<C>(EntryInfo entry) implements Effects<C> {
     @Override

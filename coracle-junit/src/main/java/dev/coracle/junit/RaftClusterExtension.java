@@ -56,7 +56,10 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
 
     static final Duration TICK_INTERVAL = Duration.ofMillis(40);
 
-    /** A small log segment size, because segments are preallocated and tests write little. */
+    /**
+     * The size of a log segment file in tests. It is small because segment files are preallocated, and tests write
+     * little data.
+     */
     static final int SEGMENT_BYTES = 1 << 20;
 
     /** A request timeout that is long enough for a heavily loaded machine. */
@@ -91,8 +94,8 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * Adds a customizer for the builder of every member that starts from now on. By default, elections take less than a
-     * second, and the request timeout is 20 seconds to allow for a heavily loaded machine.
+     * Adds a customizer for the builder of every member that starts from now on. The customizer can override this
+     * extension's defaults, which are sub-second elections and a request timeout of 20 seconds.
      *
      * @return this extension
      */
@@ -173,26 +176,28 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     }
 
     /**
-     * Advances the members' wall clock, and blocks until all timers that become due have fired. Idempotency keys also
-     * expire by this clock.
+     * Advances the members' wall clock, and blocks until all timers that become due have fired. Idempotency keys whose
+     * retention time has passed also expire.
      */
     public void advanceTime(Duration duration) {
         calendar.advance(duration, List.of(any()));
     }
 
     /**
-     * Asserts that the state machine's snapshot code is correct. After each command of the script, a snapshot must be
-     * complete, must be unaffected by later commands, and must replace the existing state when it is restored. For a
-     * {@link DiskStateMachine}, the checkpoints are checked instead.
+     * Asserts that the state machine's snapshot code is correct. This method applies the commands in {@code script} one
+     * by one, and takes a snapshot after each. Every snapshot must be complete, must be unaffected by later commands,
+     * and must replace the existing state when it is restored. For a {@link DiskStateMachine}, the checkpoints are
+     * checked instead.
      *
-     * <p>The check uses new state machine instances, and does not touch the cluster. Effects are discarded, so no timer
-     * fires.
+     * <p>The check uses new state machine instances, and does not touch the cluster. Events, messages and timers are
+     * discarded, so no timer fires.
      *
      * @param state returns a state machine's whole state as a value that implements {@code equals}; it need not be a
      *     copy
      * @param script a few commands that add, change and remove every part of the state. The n-th command is applied
      *     with index n and a timestamp of n seconds after the epoch
-     * @throws AssertionError if a check fails; the message names the mistake and shows both states
+     * @throws AssertionError if a check fails; the message names the mistake and shows the expected and the actual
+     *     state
      * @throws IllegalArgumentException if no command changes the state
      */
     public void assertSnapshots(Function<? super S, ?> state, List<? extends C> script) {

@@ -131,7 +131,8 @@ public final class RaftHostExtension
      */
     public void awaitSameState(String group, GroupType<?, ?, ?> type) {
         List<Raft<?, ?, ?>> replicas = new ArrayList<>();
-        // A host may not have heard of a group that was just created.
+        // Skip hosts that have not heard of the group yet, which is possible right after its creation. If no host knows
+        // the group, ask them anyway, so that the lookup throws.
         hosts.stream()
                 .filter(host -> host.groups().containsKey(group)
                         || hosts.stream().noneMatch(other -> other.groups().containsKey(group)))
@@ -150,8 +151,8 @@ public final class RaftHostExtension
     }
 
     /**
-     * Starts an additional host, and blocks until it has joined and has received its share of the replicas of groups
-     * that set {@link GroupType#replicas}.
+     * Starts an additional host, and blocks until it has joined the cluster and the replicas have been rebalanced.
+     * Rebalancing applies to groups whose type sets {@link GroupType#replicas}.
      *
      * @return the new host
      */

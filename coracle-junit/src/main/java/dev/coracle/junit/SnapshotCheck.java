@@ -19,8 +19,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link RaftClusterExtension#assertSnapshots}. It compares restored states rather than snapshot bytes,
- * because equal states may be serialized differently, and incomplete snapshots are often identical.
+ * Implements {@link RaftClusterExtension#assertSnapshots}, which tests a state machine's snapshot code. The check
+ * restores each snapshot and compares the resulting states. Comparing the snapshot bytes would not work: equal states
+ * may be serialized differently, and two snapshots that omit the same data would still match.
  */
 final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /** The error message for each kind of snapshot mistake. */
@@ -54,7 +55,10 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         this.commands = commands.stream().map(codec::encode).toList();
     }
 
-    /** Runs all checks. Each check assumes that the earlier ones passed, so that a failure names the right mistake. */
+    /**
+     * Runs all snapshot checks in order. Each check relies on the earlier ones having passed, so that its failure can
+     * be attributed to one specific mistake.
+     */
     void run() {
         int all = commands.size();
         Mistakes mistakes;
@@ -76,7 +80,8 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         counts().forEach(count -> check(count, count, 0, mistakes.incomplete));
         counts().forEach(count -> check(count, all, 0, mistakes.notPinned));
         counts().forEach(count -> check(count, count, Math.max(0, count - 1), mistakes.notReplacing));
-        // Restore over the final state too, so that there is something to discard even if no command removes anything.
+        // Also restore each snapshot into a state machine that has applied all commands. This detects a restore that
+        // keeps old data, even if no command in the script removes anything.
         counts().forEach(count -> check(count, count, all, mistakes.notReplacing));
         if (mistakes.equals(OF_CHECKPOINTS)) {
             counts().forEach(this::checkLinks);
@@ -100,7 +105,11 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
                 + text(initial) + "; pass commands that do, and make sure that each machine has a state of its own");
     }
 
-    /** Captures, writes and restores a snapshot. Each of the three steps happens after the given number of commands. */
+    /**
+     * Checks that a snapshot restores the state that it captured. The snapshot is captured after {@code pinnedAfter}
+     * commands, serialized after {@code writtenAfter} commands, and restored into a state machine that has applied
+     * {@code restoredAfter} commands.
+     */
     private void check(int pinnedAfter, int writtenAfter, int restoredAfter, String mistake) {
         String failure = "the snapshot after command " + pinnedAfter + " " + mistake;
         step(failure, disks -> {
@@ -111,7 +120,8 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
             if (source instanceof DiskStateMachine<?, ?> onDisk) {
                 Path checkpoint = disks.checkpoint(onDisk);
                 goOn.run();
-                // Take a second checkpoint to force a flush, because an engine may write to its files only then.
+                // Take a second checkpoint to force the storage engine to flush. If that flush wrongly modifies files
+                // of the first checkpoint, the comparison detects it.
                 disks.checkpoint(onDisk);
                 disks.install((DiskStateMachine<?, ?>) target, checkpoint);
             } else {
@@ -126,7 +136,10 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
         });
     }
 
-    /** Opens the same checkpoint twice, as a restarting member would, to check that the first run did not modify it. */
+    /**
+     * Checks that running a state machine does not modify the checkpoint that it was opened from. To do so, it opens
+     * the same checkpoint twice, as a member that restarts twice would.
+     */
     private void checkLinks(int count) {
         String failure = "the snapshot after command " + count + " " + WRONGLY_LINKED;
         step(failure, disks -> {
@@ -149,8 +162,9 @@ final class SnapshotCheck<C, R extends @Nullable Object, S extends StateMachine<
     }
 
     /**
-     * Compares a state machine with a reference, now and after each remaining command. The later comparisons reveal
-     * lost data that the compared state does not expose.
+     * Compares a restored state machine with a reference instance that has applied the first {@code count} commands. It
+     * then applies each remaining command to both and compares them again. The later comparisons reveal lost internal
+     * data that the test's state function does not expose.
      */
     private void requireSameFrom(int count, S machine, DiskMachines disks, String failure) throws Exception {
         S reference = after(count, disks);

@@ -44,11 +44,15 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class StoreExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
-    /** A lease TTL that is long enough that a test does not lose its locks on a loaded machine or at a breakpoint. */
+    /**
+     * The lease TTL in tests. It is long so that a test does not lose its locks on a loaded machine or while it is
+     * paused at a breakpoint.
+     */
     private static final Duration LEASE_TTL = Duration.ofHours(1);
 
     /**
-     * All open stores, with the member's store last; empty while the member is not running. Guarded by {@code this}.
+     * All open stores: first the clients, and last the store that runs the member. Empty while the member is not
+     * running. Guarded by {@code this}.
      */
     private final Deque<Store> stores = new ArrayDeque<>();
 
@@ -61,8 +65,8 @@ public final class StoreExtension
     public StoreExtension() {}
 
     /**
-     * Adds a customizer for the builder of every {@code Store} that is opened from now on. By default, the lease TTL is
-     * one hour, and the request timeout is 20 seconds to allow for a heavily loaded machine.
+     * Adds a customizer for the builder of every {@code Store} that is opened from now on. The customizer can override
+     * this extension's defaults, which are a lease TTL of one hour and a request timeout of 20 seconds.
      *
      * @return this extension
      */
@@ -72,8 +76,8 @@ public final class StoreExtension
     }
 
     /**
-     * Returns the store that runs the member, and starts it on the first call. Closing this store also makes it
-     * unavailable to all clients.
+     * Returns the {@code Store} that runs this extension's single cluster member, and starts it on the first call.
+     * Closing this store stops the member, so all clients lose access too.
      */
     public synchronized Store store() {
         if (stores.isEmpty()) {
@@ -90,7 +94,8 @@ public final class StoreExtension
 
     /**
      * Returns a new client of the store with its own connection and lease, to simulate another process. Closing the
-     * client releases its locks, as if that process had exited. Otherwise it is closed together with the member.
+     * client releases its locks, as if that process had exited. If the test does not close the client, this extension
+     * closes it when the store is shut down.
      */
     public synchronized Store connect() {
         String address = address();
@@ -105,8 +110,10 @@ public final class StoreExtension
 
     /**
      * Simulates the loss of a lock, by force-releasing the named lock, election or semaphore from all its holders (up
-     * to 100). Waiters proceed as after a normal release. Holds that belong to this extension's stores are invalid when
-     * this method returns; other processes notice within half their lease's TTL.
+     * to 100). Waiters proceed as after a normal release.
+     *
+     * <p>A {@link Hold} that was acquired through this extension's stores is invalid when this method returns. Other
+     * processes notice the loss within half their lease's TTL.
      *
      * @throws IllegalStateException if the lock has no holder
      */
@@ -116,9 +123,9 @@ public final class StoreExtension
     }
 
     /**
-     * Simulates the loss of a lock by force-releasing one specific hold, like {@link #takeAway(String)}.
+     * Simulates the loss of a lock like {@link #takeAway(String)}, but force-releases only the given acquisition.
      *
-     * @throws IllegalStateException if the hold has already ended, or belongs to another store
+     * @throws IllegalStateException if the lock has already been released or lost, or belongs to another store
      */
     public void takeAway(Hold hold) {
         Compare guard = hold.guard();

@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
 final class ClusterHealth {
     record Verdict(Severity severity, String headline, String detail, List<String> problems) {}
 
-    /** The condition of one member or group. {@code works} is whether the cluster can rely on it. */
+    /**
+     * The condition of one member or group, as shown on the status page.
+     *
+     * @param works whether the member or group is able to do its work
+     */
     record Condition(Severity severity, String text, boolean works) {}
 
     private final List<MemberReport> reports;
@@ -30,7 +34,8 @@ final class ClusterHealth {
     ClusterHealth(List<MemberReport> reports, boolean ofHosts) {
         this.ofHosts = ofHosts;
         this.reports = reports;
-        // Ignore replicas that await promotion, which every move has. GroupHealth decides when that is a fault.
+        // Ignore warnings about replicas that are waiting to be promoted to voter, because every replica move goes
+        // through that state. GroupHealth decides whether such a replica is a real problem.
         this.problems = MemberReport.problems(reports).stream()
                 .filter(problem -> !(Phrase.REPLICA.isIn(problem) && Phrase.AWAITS_VOTE.isIn(problem)))
                 .toList();
@@ -38,8 +43,8 @@ final class ClusterHealth {
     }
 
     /**
-     * Returns the report of the leader in the highest term, or null if there is none or it reports that it does not
-     * lead.
+     * Returns the report of the current leader, which is the leader named by the report with the highest term. Returns
+     * null if no report names a leader, or if the named member itself says that it is not the leader.
      */
     private static @Nullable MemberReport findLeader(List<MemberReport> reports) {
         long id = reports.stream()
@@ -58,7 +63,8 @@ final class ClusterHealth {
         int majority = voters / 2 + 1;
         int running = countVoters(MemberReport::isRunning);
         if (!reachesMajority()) {
-            // List only the members' own problems, since a minority knows nothing about the cluster as a whole.
+            // This member reaches only a minority, so it cannot judge the cluster as a whole. List only the problems
+            // that the reachable members report about themselves.
             return new Verdict(
                     Severity.CRITICAL,
                     "No majority in reach",
@@ -82,7 +88,8 @@ final class ClusterHealth {
         if (working < majority) {
             return critical("Too few working voters", detail + " Requests may fail.");
         }
-        // Prefer the leader's figure if it is lower, since it also accounts for joint configurations and slow voters.
+        // If the leader reports that fewer failures can be tolerated, use its number, because the leader also accounts
+        // for joint configurations and slow voters.
         int byLeader = leader.vitals().toleratedFailures();
         int spare = byLeader < 0 ? working - majority : Math.min(working - majority, byLeader);
         String survives = survives(spare);
@@ -114,7 +121,10 @@ final class ClusterHealth {
                 .count();
     }
 
-    /** Returns a member's role according to all reports. The collecting member may not know the newest leader. */
+    /**
+     * Returns a member's role, using the reports of all members to determine who the leader is. The role in the
+     * membership list may be outdated, because the member that collected the reports may not know the newest leader.
+     */
     Member.Role role(MemberReport report) {
         if (report.equals(leader)) {
             return Member.Role.LEADER;
@@ -132,7 +142,7 @@ final class ClusterHealth {
         if (!report.isAnswered()) {
             return new Condition(Severity.WARNING, "Runs, but reports no status", true);
         }
-        // Reports state these faults only as text.
+        // A hung member and a full disk are reported only as warning messages, so recognize them by their text.
         if (report.warnings().stream().anyMatch(Phrase.HANGS::isIn)) {
             return new Condition(Severity.CRITICAL, "Hangs", false);
         }
@@ -150,7 +160,10 @@ final class ClusterHealth {
                 : new Condition(Severity.WARNING, "Needs attention", true);
     }
 
-    /** Returns whether a member does not respond to the collecting member or to the leader. */
+    /**
+     * Returns whether a member is unresponsive: either it did not respond to the status request, or the leader reports
+     * that it does not hear from the member.
+     */
     boolean isSilent(MemberReport report) {
         return !report.isRunning()
                 || (leader != null

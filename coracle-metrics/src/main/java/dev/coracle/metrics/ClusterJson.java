@@ -18,7 +18,7 @@ final class ClusterJson {
     /**
      * Returns the status page's data as a JSON object.
      *
-     * @param store the store's figures, as JSON
+     * @param store the key-value store's size and capacity, as JSON
      * @param hosts the health of the hosts' groups, or null if the member is not a host
      */
     static String of(

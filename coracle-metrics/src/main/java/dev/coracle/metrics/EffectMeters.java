@@ -18,15 +18,15 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * The meters for pending effects, of a single member or summed over a host's groups of one type. All members report the
- * same values.
+ * The meters for pending events, messages and timers. They cover either a single member, or the sum over a host's
+ * groups of one type. The underlying state is replicated, so all replicas of a group report the same values.
  */
 final class EffectMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The maximum number of topics with meters, since an application may generate topic names, and each is a time
-     * series.
+     * The maximum number of topics that get their own meters. The number is limited because an application may generate
+     * topic names dynamically, and each topic adds time series.
      */
     private static final int MAX_TOPICS = 100;
 
@@ -117,7 +117,7 @@ final class EffectMeters {
                         .orElse(0));
     }
 
-    /** Registers a topic's meters. Called when its events are first seen pending. */
+    /** Registers the meters for one topic. Called the first time that the topic has pending events. */
     private void bindTopic(String topic) {
         Predicate<EffectsStatus.Backlog> events = backlog ->
                 backlog.kind() == EffectsStatus.Kind.EVENTS && backlog.name().equals(topic);

@@ -16,7 +16,10 @@ import jdk.jfr.Timespan;
  * module.
  */
 final class FlightRecorder {
-    /** An event that lasts from the loss of a leader, if this member noticed it, until the next leader is known. */
+    /**
+     * A Flight Recorder event for a leader election. It ends when this member learns of the new leader. Its duration
+     * covers the time without a leader, if this member noticed the loss of the previous leader.
+     */
     @Name("dev.coracle.Election")
     @Label("Election")
     @Description("The time without a leader, as this member has seen it")

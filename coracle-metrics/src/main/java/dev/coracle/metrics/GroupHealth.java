@@ -32,7 +32,10 @@ final class GroupHealth {
     /** The state of each replica, by host ID. */
     final Map<Long, Replica> replicas = new TreeMap<>();
 
-    /** The status of the leader, or otherwise of the most advanced replica. Null if no replica has responded. */
+    /**
+     * The group's status as reported by its leader, or by its most up-to-date replica if there is no leader. Null if no
+     * replica has responded.
+     */
     final @Nullable GroupStatus best;
 
     private final Map<Long, GroupStatus> answers;
@@ -40,11 +43,11 @@ final class GroupHealth {
     private final int wanted;
 
     /**
-     * Assesses one group.
+     * Assesses the health of one group.
      *
      * @param answers the replicas' statuses, by host ID
-     * @param answering the hosts that responded, including those without a replica
-     * @param placed the group's placement, or null if that is not available in time
+     * @param answering the IDs of the hosts that responded, including those without a replica
+     * @param placed the hosts to which the group is assigned, or null if that information was not available in time
      */
     GroupHealth(
             String name,
@@ -99,8 +102,8 @@ final class GroupHealth {
     }
 
     /**
-     * Returns whether the group has been created. A declared group may still be waiting for other hosts to get its
-     * type.
+     * Returns whether the group has been created. A group that is only declared does not exist until enough hosts know
+     * its type.
      */
     boolean exists() {
         return answers.isEmpty() || answers.values().stream().anyMatch(status -> status.clusterId() != 0);
@@ -109,12 +112,16 @@ final class GroupHealth {
     /** Returns how many more of the group's hosts can fail without stopping it. */
     int spare() {
         int spare = countVoters(Replica.LEADER, Replica.FOLLOWER) - majority();
-        // Prefer the leader's figure if it is lower, since it also accounts for joint configurations and slow voters.
+        // If the leader reports that fewer failures can be tolerated, use its number, because the leader also accounts
+        // for joint configurations and slow voters.
         return Math.max(
                 0, best == null || best.toleratedFailures() < 0 ? spare : Math.min(spare, best.toleratedFailures()));
     }
 
-    /** Returns whether the group is serving, but one more failure would stop it although it is meant to survive one. */
+    /**
+     * Returns whether the group is serving but would lose its majority after one more failure. Groups with one or two
+     * voters are excluded, because they are not expected to tolerate a failure.
+     */
     boolean isAtRisk() {
         return outage() == null && spare() == 0 && voters.size() > 2;
     }
@@ -178,7 +185,10 @@ final class GroupHealth {
         return notes().isEmpty() ? null : "Needs attention";
     }
 
-    /** Returns the replicas' problems and warnings, except the normal ones of a move's source and target. */
+    /**
+     * Returns the problems and warnings of the group's replicas. Messages from the source and target of a replica move
+     * are omitted, because they are expected during the move.
+     */
     List<String> notes() {
         List<String> notes = new ArrayList<>();
         answers.forEach((host, status) -> {
@@ -188,7 +198,8 @@ final class GroupHealth {
                                     ? status.unreadyReason()
                                     : String.join(". ", status.warnings()));
             boolean inTransit = move != null && !voters.contains(host) && status.state() != GroupStatus.State.STOPPED;
-            // Also recognize a move by its warning, since a short one may be missing from the placement.
+            // A replica whose only warning is that it awaits promotion to voter is also treated as the target of a
+            // move, because a short move may not appear in the placement status.
             boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
             if (!text.isEmpty() && !inTransit && !arrives) {
                 notes.add("node " + host + ": " + text);

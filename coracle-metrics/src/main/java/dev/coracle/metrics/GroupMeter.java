@@ -4,7 +4,10 @@ import dev.coracle.RaftStatus;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 
-/** The definition of a meter that a single member reports for its group, and a host for each group type. */
+/**
+ * The definition of a per-group meter. A standalone member reports the meter for its single group, and a host reports
+ * one aggregated value for each group type.
+ */
 record GroupMeter(Kind kind, String name, String description, ToDoubleFunction<RaftStatus> value) {
     /** The kind of a meter, which determines how the values of several groups are combined. */
     enum Kind {

@@ -40,7 +40,10 @@ final class GroupsJson {
                 + ",\"problem\":" + quoted(group.problem().orElse("")) + "}";
     }
 
-    /** Formats the placement as JSON, or returns the JSON {@code null} if no group has a replica count. */
+    /**
+     * Formats the assignment of replicas to hosts as JSON. Returns the JSON literal {@code null} if the assignment is
+     * unknown, or if every group runs on all hosts.
+     */
     static String placement(@Nullable PlacementStatus status) {
         if (status == null || !isUsed(status)) {
             return "null";

@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests the placement from a host, one request at a time, and caches the result for callers that cannot wait.
- * Thread-safe.
+ * Fetches the current assignment of replicas to hosts (the placement), and caches it for callers that cannot wait for a
+ * response. At most one request is in flight at a time. This class is thread-safe.
  */
 final class LatestPlacement {
     /** The maximum age of a cached result, so that stale data is not shown as current. */
@@ -34,8 +34,8 @@ final class LatestPlacement {
     }
 
     /**
-     * Requests a new result. The future completes with true when {@link #get} has it, or with false after a failure or
-     * the timeout.
+     * Requests the current replica placement, unless a request is already in flight. The returned future completes with
+     * true once {@link #get} returns the new placement, or with false if the request fails or times out.
      */
     synchronized CompletableFuture<Boolean> refresh(long patienceNanos) {
         if (pending.isDone()) {
@@ -58,8 +58,8 @@ final class LatestPlacement {
     }
 
     /**
-     * Returns the hosts of each group. The list is empty for groups that run on every host, since those change with the
-     * membership.
+     * Returns the IDs of each group's hosts, by group name. A group that runs on every host gets an empty list, so that
+     * a membership change is not mistaken for a replica move.
      */
     private static Map<String, List<Long>> hostsOf(PlacementStatus status) {
         Map<String, List<Long>> hosts = new TreeMap<>();

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Briefly caches a member's status, so that all meters of one scrape share one request. The request waits only for the
- * member's event loop.
+ * Briefly caches a member's status, so that all meters in one metrics scrape share one status request. That request
+ * depends only on the member's event loop, so a slow state machine does not delay it.
  */
 final class LatestStatus {
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -36,7 +36,10 @@ final class LatestStatus {
         return member.hasStopped() ? null : latest;
     }
 
-    /** Returns the current status, or otherwise the last known one, so that counters never decrease. */
+    /**
+     * Returns the member's current status, or the last known status if the member does not respond. Counters use this
+     * method, so that their values never drop while the member is unavailable.
+     */
     synchronized @Nullable RaftStatus getLastKnown() {
         get();
         return lastKnown;

@@ -11,8 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Records a status page event when a member joins, leaves, stops responding or returns. A leader notices unresponsive
- * members itself; other members learn of them from the reports that their status page collects. Thread-safe.
+ * Records an event for the status page when a member joins, leaves, stops responding or responds again. This class is
+ * thread-safe.
+ *
+ * <p>A leader detects unresponsive members directly. Any other member detects them only when its status page collects
+ * the members' reports.
  */
 final class MemberEvents {
     private static final long REPLAY_POLL_MILLIS = 200;
@@ -50,7 +53,7 @@ final class MemberEvents {
         });
     }
 
-    /** Starts recording membership changes, relative to the given members. */
+    /** Starts recording membership changes as events, with the given members as the baseline. */
     synchronized void begin(List<Member> members) {
         membersChanged(members);
         begun = true;
@@ -70,8 +73,9 @@ final class MemberEvents {
     }
 
     /**
-     * Records which members respond according to the reports. Collecting them can take seconds, so they are ignored if
-     * {@link #changes} has increased meanwhile.
+     * Records which members are unresponsive according to the given status reports. Collecting the reports can take
+     * seconds, so they are discarded as outdated if the change counter {@link #changes} no longer equals
+     * {@code changesBefore}.
      */
     synchronized void reported(List<MemberReport> reports, long changesBefore) {
         if (changes == changesBefore) {

@@ -14,9 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Receives a member's timings and leader changes, and passes them to {@link RaftMetrics}, the {@link StatusPage} and
- * the JDK's Flight Recorder. The recorded events are {@code dev.coracle.Election}, and for operations that take 100 ms
- * or longer, {@code dev.coracle.SlowSync} and {@code dev.coracle.SlowApply}. Use one observer for each member or host,
- * and register it as both storage observer and listener:
+ * the JDK's Flight Recorder.
+ *
+ * <p>Each election is recorded as the Flight Recorder event {@code dev.coracle.Election}. A log sync or a batch of
+ * commands that takes 100 ms or longer is recorded as {@code dev.coracle.SlowSync} or {@code dev.coracle.SlowApply}.
+ *
+ * <p>Use one observer for each member or host, and register it as both storage observer and listener:
  *
  * <pre>{@code
  * MemberObserver observer = new MemberObserver();
@@ -27,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  */
 public final class MemberObserver implements StorageObserver, RaftListener {
-    /** The duration at which a sync or an apply counts as slow, because clients notice it. */
+    /**
+     * The threshold above which syncing the log or applying commands is reported as slow. It is roughly the delay that
+     * clients notice.
+     */
     static final long SLOW_NANOS = 100_000_000;
 
     private static final String LEADS = " leads";
@@ -50,12 +56,12 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     private final Map<Long, AtomicLong> receivedSnapshots = new ConcurrentHashMap<>();
 
     /**
-     * Whether this observer serves a host. All its replicas then report here, and the low 32 bits of a peer's ID are
-     * its host's ID.
+     * Whether this observer monitors a host rather than a standalone member. If so, it receives the measurements of all
+     * the host's replicas, and the low 32 bits of a peer's ID are the ID of that peer's host.
      */
     private volatile boolean onHost;
 
-    /** The cached placement of {@link #host}. Guarded by {@code this}. */
+    /** The cached assignment of replicas to hosts, as fetched from {@link #host}. Guarded by {@code this}. */
     private @Nullable LatestPlacement placement;
 
     private @Nullable RaftHost host;
@@ -65,12 +71,14 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     void observeHost() {
         onHost = true;
-        // Drop the root group's leader changes, which say nothing about the host's other groups.
+        // Remove the leader changes recorded so far. On a host, they concern only the internal root group, and say
+        // nothing about the application's groups.
         history.forget(event -> event.text().endsWith(LEADS) || event.text().equals(NO_LEADER));
     }
 
     /**
-     * Returns the host's cached placement. The status page and the meters share it, so that each move is recorded once.
+     * Returns the cache of the given host's replica placement. The status page and the meters share one cache, so that
+     * each replica move is recorded as an event only once.
      */
     synchronized LatestPlacement placementOf(RaftHost observed) {
         if (placement == null || !observed.equals(host)) {
@@ -202,7 +210,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onPeerSilent(long peer, boolean silent) {
-        // Ignore this on a host, since one unresponsive replica says nothing about its host.
+        // On a host, ignore an unresponsive peer. The peer is only one replica, and its host may be healthy.
         if (!onHost) {
             memberEvents.observed(peer, silent);
         }

@@ -14,7 +14,10 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** A common monitoring view of a single member and of a host, which is treated as a member of the cluster of hosts. */
+/**
+ * An adapter that lets the monitoring code treat a standalone member and a host alike. A host is presented as a member
+ * of the cluster of hosts.
+ */
 record Monitored(
         LongSupplier id,
         Supplier<String> clusterName,

@@ -41,8 +41,8 @@ public final class MonitoringEndpoints {
     public static final List<String> PATHS = List.of(METRICS, LIVE, READY);
 
     /**
-     * A suggested value for the constructor's {@code maxLag}, in log entries. It applies only if it is passed
-     * explicitly.
+     * A suggested value for the constructor's {@code maxLag} argument: the maximum number of unapplied log entries on a
+     * ready member. Despite its name, this value is not used unless it is passed explicitly.
      */
     public static final long DEFAULT_MAX_LAG = 10_000;
 
@@ -84,9 +84,9 @@ public final class MonitoringEndpoints {
     }
 
     /**
-     * Creates endpoints for a host, whose readiness is that of {@link RaftHost#memberStatus}: after a start, it is
-     * ready once its replicas have caught up and vote. A replica that stops later affects neither probe, because the
-     * other groups still serve.
+     * Creates endpoints for a host. After a start, the host is ready once its replicas have caught up and are voters;
+     * see {@link RaftHost#memberStatus}. If a single replica stops later, the host stays live and ready, because its
+     * other groups still serve requests.
      *
      * @param metrics supplies all metrics in Prometheus' text format, version 0.0.4
      */
@@ -131,7 +131,8 @@ public final class MonitoringEndpoints {
         if (now == null) {
             return member.hasStopped() ? live() : text(503, "the member does not take part yet, or hangs");
         }
-        // Check readiness too: a host whose groups serve is ready even if the root group has no leader.
+        // A missing leader alone is not enough to fail the probe. A host is still ready if its groups serve requests
+        // while the cluster of hosts has no leader.
         if (now.leader() == 0 && !now.isReady()) {
             return text(503, "the member knows no leader");
         }

@@ -8,11 +8,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Protects the status page's actions against cross-site request forgery (CSRF).
  *
- * <p>If the {@code Sec-Fetch-Site} header is present, it decides. Browsers omit it over plain HTTP, and then
- * {@code Origin} must match {@code Host} or {@code X-Forwarded-Host}. Behind a proxy that forwards neither, a script
- * can send the header {@code Coracle-Request} with any value, which scripts of other sites can do only if the server
- * allows it by CORS. Requests with neither {@code Sec-Fetch-Site} nor {@code Origin}, such as those of curl, are
- * allowed.
+ * <p>If a request has a {@code Sec-Fetch-Site} header, that header determines whether the request is allowed. Browsers
+ * omit the header over plain HTTP. In that case, the {@code Origin} header must match {@code Host} or
+ * {@code X-Forwarded-Host}.
+ *
+ * <p>If a proxy forwards neither host header, a script can instead send the header {@code Coracle-Request} with any
+ * value. This is safe because another site's scripts cannot send custom headers unless the server allows it through
+ * CORS.
+ *
+ * <p>Requests with neither {@code Sec-Fetch-Site} nor {@code Origin}, such as those of curl, are allowed.
  */
 public final class OriginGuard {
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
@@ -21,8 +25,8 @@ public final class OriginGuard {
     private OriginGuard() {}
 
     /**
-     * Checks a request. Returns the plain-text reason if it must be refused with status 403, or empty if it may be
-     * served.
+     * Checks an HTTP request for cross-site request forgery. Returns the reason as plain text if the request must be
+     * refused with status 403, or an empty optional if it may be served.
      *
      * @param headers returns the value of the request header with the given name, or null
      */

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
  * {@code coracle-store}.
  */
 interface PageSection {
-    /** Returns the section's figures as JSON. Sends no request. */
+    /**
+     * Returns the store's size and capacity as JSON, for the status page. This method sends no request to the cluster.
+     */
     String summary();
 
     /** Handles a {@code GET} request, or returns null if the path does not belong to this section. */

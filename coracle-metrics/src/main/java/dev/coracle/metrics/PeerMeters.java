@@ -15,8 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The meters that a member reports for each of its peers, in one registry. Snapshots are counted with gauges, because
- * etcd's names for them lack the {@code _total} suffix that the Prometheus library adds to counters.
+ * The meters that a member reports for each of its peers, in one meter registry.
+ *
+ * <p>Snapshot counts are exposed as gauges rather than counters so that they keep etcd's metric names. The Prometheus
+ * library would append {@code _total} to a counter's name.
  */
 final class PeerMeters {
     private record Link(Timer roundTrips, Counter failures) {}
@@ -71,7 +73,9 @@ final class PeerMeters {
         return MultiGauge.builder(name).description(description).tags(tags).register(registry);
     }
 
-    /** Updates the meters so that there is one set for each of the given members, except this one. */
+    /**
+     * Registers and removes meters so that each of the given members, except the local member, has one set of meters.
+     */
     void show(List<Member> members) {
         List<Long> others =
                 members.stream().map(Member::id).filter(other -> other != id).toList();
@@ -139,7 +143,8 @@ final class PeerMeters {
         if (now != null) {
             for (Status.PeerProgress progress : now.progress()) {
                 if (progress.id() == member) {
-                    // Clamp at 0, because a follower's disk may be faster than the leader's.
+                    // The follower's lag can be negative, because a follower may persist entries before the leader
+                    // does. Report 0 in that case.
                     return Math.max(0, now.lastIndex() - progress.match());
                 }
             }

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters for replica placement. Only the root group's leader reports nonzero values, so their sum over all hosts is
- * the cluster's value. Thread-safe.
+ * The meters for the placement of replicas on hosts. Only the host that leads the cluster of hosts reports nonzero
+ * values, so summing a meter over all hosts gives the value for the cluster. This class is thread-safe.
  */
 final class PlacementMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -83,8 +83,8 @@ final class PlacementMeters {
         if (nanoTime.getAsLong() - sampledNanos >= FRESH_NANOS) {
             sample = null;
             if (leads.getAsBoolean()) {
-                // If the response is late, as it always is while some host is frozen, use the one from the previous
-                // scrape.
+                // Wait briefly for a fresh placement status. If it does not arrive in time, which always happens while
+                // some host is frozen, use the status that the previous scrape requested.
                 LatestStatus.await(placement.refresh(LatestStatus.PATIENCE_NANOS), LatestStatus.PATIENCE_NANOS);
                 sample = placement.get();
             }

@@ -67,8 +67,9 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Creates metrics for a host. Log and election metrics are summed per group type, with the tag {@code type}, and
-     * gauges count the groups in each state. The other metrics describe the host as a member of the cluster of hosts.
+     * Creates metrics for a host. Log and election metrics are summed over the groups of each type, and tagged with
+     * {@code type}. Additional gauges count the groups in each state. All other metrics describe the host as a member
+     * of the cluster of hosts.
      *
      * @param observer the observer that was passed to the host's builder
      */
@@ -134,7 +135,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         registrations.add(() -> observer.remove(peers));
     }
 
-    /** Registers the meters that only a single member has, as opposed to a host. */
+    /** Registers the meters that exist only for a standalone member, and not for a host. */
     private void bindGroup(Raft<?, ?, ?> raft, MeterRegistry registry) {
         for (GroupMeter meter : GroupMeter.ALL) {
             if (meter.isCounter()) {
@@ -150,7 +151,8 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
                 Double.NaN,
                 registry);
         for (RaftException.Kind kind : RaftException.Kind.values()) {
-            // Skip APPLICATION, which only queries fail with.
+            // Register no counter for the failure kind APPLICATION, because it occurs only for queries and never for
+            // commands.
             if (kind != RaftException.Kind.APPLICATION) {
                 counter(
                         "etcd.server.proposals.failed",
@@ -272,7 +274,8 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
 
     private void counter(
             String name, String description, ToDoubleFunction<RaftStatus> value, MeterRegistry registry, Tag... more) {
-        // Capture the status in the function, since the registry holds only a weak reference to it otherwise.
+        // Micrometer holds only a weak reference to a meter's source object. Capture the status cache in the lambda, so
+        // that it is not garbage collected.
         LatestStatus held = status;
         registrations.add(
                 registry,
@@ -286,8 +289,9 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Removes the member's meters from all registries, so that another member can register its own; a registry keeps
-     * the first meter with a given name. Timers stay registered, since they cover the whole process.
+     * Removes this member's meters from all registries. Call this method before another member registers meters with
+     * the same names, because a registry would otherwise keep the old meters. Timers stay registered, because they
+     * cover the whole process.
      */
     @Override
     public void close() {

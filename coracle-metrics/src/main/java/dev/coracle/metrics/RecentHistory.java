@@ -74,8 +74,8 @@ final class RecentHistory {
 
     synchronized void happened(Severity severity, String text) {
         if (events.size() == MOST_EVENTS) {
-            // Evict minor events first, so that a slow disk or many moves cannot displace member failures and
-            // recoveries.
+            // When the event list is full, evict minor events first. Otherwise, frequent events about a slow disk or
+            // replica moves would push out the events about member failures and recoveries.
             List<Event> minor = events.stream()
                     .filter(event -> event.severity() == Severity.WARNING || event.severity() == Severity.INFO)
                     .toList();

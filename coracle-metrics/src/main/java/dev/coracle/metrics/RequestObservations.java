@@ -13,19 +13,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records each request as a Micrometer observation named {@code coracle.request}, and therefore as a span of its caller's trace.
- * Pass it to the {@code requestObserver} method of the builder of a member, host or client. Thread-safe.
+ * Records each request as a Micrometer observation named {@code coracle.request}, and therefore as a span of its
+ * caller's trace. Pass an instance to the {@code requestObserver} method of the builder of a member, host or client.
+ * This class is thread-safe.
  *
- * <p>The keys {@code coracle.kind} and {@code coracle.outcome} have low cardinality. {@code coracle.group},
- * {@code coracle.leader} and {@code coracle.tries} are for traces only.
+ * <p>The keys {@code coracle.kind} and {@code coracle.outcome} have low cardinality, and appear in metrics and traces.
+ * The keys {@code coracle.group}, {@code coracle.leader} and {@code coracle.tries} appear only in traces.
  *
- * <p>An observation starts on the caller's thread. Its events and its stop are reported on a background thread, so a handler
- * that blocks there delays no request. While 10,000 reports are waiting, new requests are not observed.
+ * <p>An observation starts on the caller's thread. Its events and its stop are reported on a background thread, so an
+ * observation handler that blocks there does not delay any request. If that thread falls 10,000 tasks behind, new
+ * requests are not observed until it catches up.
  */
 public final class RequestObservations implements RequestObserver {
     private static final String OUTCOME = "coracle.outcome";
 
-    /** Limits the events of a request, because a lock is retried for as long as an outage lasts. */
+    /**
+     * The maximum number of events recorded for one request. A limit is needed because a lock acquisition keeps
+     * retrying during an outage, and each retry is an event.
+     */
     private static final int MAX_EVENTS = 100;
 
     private static final int MAX_BACKLOG = 10_000;
@@ -34,8 +39,9 @@ public final class RequestObservations implements RequestObserver {
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
     /**
-     * A single thread, which keeps the reports in order. The queue is limited in {@link #onStart}, so that every
-     * started observation is also stopped.
+     * The executor that reports observation events. It has a single thread, so that the events stay in order. Its queue
+     * is unbounded, so that the stop of a started observation is never dropped; instead, {@link #onStart} skips new
+     * requests if the queue is too long.
      */
     private final ThreadPoolExecutor reporter =
             new ThreadPoolExecutor(0, 1, 5, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
@@ -123,7 +129,10 @@ public final class RequestObservations implements RequestObserver {
         }
     }
 
-    /** Replaces the request's own exception, whose message may contain the application's data. */
+    /**
+     * The exception that is recorded in the observation of a failed request. The original exception is not recorded,
+     * because its message may contain application data.
+     */
     private static final class RequestFailedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

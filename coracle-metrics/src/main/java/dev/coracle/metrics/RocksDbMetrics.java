@@ -11,8 +11,8 @@ import io.micrometer.core.instrument.binder.MeterBinder;
  */
 public final class RocksDbMetrics implements MeterBinder {
     /**
-     * The {@code RocksDbResources} class. It is called by reflection, so that this module does not require a library
-     * that is not a named module.
+     * The {@code RocksDbResources} class. Its methods are called by reflection, because {@code coracle-rocksdb} is not
+     * a named Java module and this module must not require it.
      */
     private final Class<?> resources;
 

@@ -56,7 +56,10 @@ public final class StatusPage {
     private static final String HTML = "text/html; charset=utf-8";
     private static final Pattern ACTION = Pattern.compile("/cluster/(\\d{1,20})/([a-z]+)");
 
-    /** How long the page waits for the placement, which itself waits for a majority of the hosts. */
+    /**
+     * The maximum time that the status page waits for the replica placement. That request can be slow, because it needs
+     * a majority of the hosts.
+     */
     private static final long PLACEMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
     private static final String DOCUMENT = resource("status-page.html")
@@ -66,7 +69,10 @@ public final class StatusPage {
                     resource("status-page.js") + resource("status-page-store.js") + resource("status-page-groups.js"));
 
     private interface Actions {
-        /** Starts an action on a member, or returns null if there is no such action. */
+        /**
+         * Starts the named administrative action, such as {@code promote}, on the member with the given ID. Returns a
+         * future for its completion, or null if the action is unknown.
+         */
         @Nullable
         CompletableFuture<?> start(String action, long id);
     }
@@ -138,8 +144,8 @@ public final class StatusPage {
     }
 
     /**
-     * Handles a request, and returns a future for the response. An action that fails the {@link OriginGuard} check gets
-     * status 403.
+     * Handles an HTTP request, and returns a future for the response. A cross-site request for an action is refused
+     * with status 403; see {@link OriginGuard}.
      *
      * @param path the request path, relative to where the page is mounted
      * @param headers returns the value of the request header with the given name, or null
@@ -204,7 +210,8 @@ public final class StatusPage {
         LatestPlacement placement = observer.placementOf(own);
         Set<String> names = new HashSet<>(own.groups().keySet());
         return own.statusOfAll().thenCombine(placement.refresh(PLACEMENT_NANOS), (all, inTime) -> {
-            // Leave out groups that were created or deleted meanwhile, for which no replica has responded.
+            // Leave out groups that were created or deleted while the statuses were being collected, because no replica
+            // has reported on them.
             names.retainAll(own.groups().keySet());
             HostStatus status = all.stream()
                     .filter(each -> each.id() == own.id())
@@ -237,7 +244,7 @@ public final class StatusPage {
      *     Use {@link #answer}.
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Callers must pass all headers instead.
+    @SuppressWarnings("InlineMeSuggester") // Not inlinable: callers should pass all headers.
     public CompletableFuture<Response> post(String path, @Nullable String fetchSite) {
         return answer("POST", path, name -> name.equals("Sec-Fetch-Site") ? fetchSite : null);
     }
@@ -252,7 +259,7 @@ public final class StatusPage {
             try {
                 done = actions.start(matcher.group(2), Long.parseUnsignedLong(matcher.group(1)));
             } catch (NumberFormatException e) {
-                // The ID exceeds 64 bits, so respond with 404.
+                // The member ID in the path does not fit in 64 bits. Fall through to the 404 response.
             }
         }
         return done == null

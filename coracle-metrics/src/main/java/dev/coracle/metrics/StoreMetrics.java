@@ -57,7 +57,8 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                 "Attempts of this process that wait for a lock or an election.",
                 () -> store.activity().waiters(),
                 registry);
-        // Capture the store in the function, since the registry holds only a weak reference to it otherwise.
+        // Micrometer holds only a weak reference to a meter's source object. Capture the store in the lambda, so that
+        // it is not garbage collected.
         registrations.add(
                 registry,
                 FunctionCounter.builder("coracle.store.lost.holds", store, unused ->
@@ -67,7 +68,8 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
                                         + " Another process may have had the lock while this one still worked.")
                         .tags(tags)
                         .register(registry));
-        // Also check the capacity, which a store on a host has even before its replica starts.
+        // Register the size meters if this process stores a copy of the data. On a host, member() is empty until the
+        // replica has started, so also check capacity(), which is present from the beginning.
         if (store.member().isPresent() || store.capacity().isPresent()) {
             bindSize(registry);
             bindCapacity(registry);

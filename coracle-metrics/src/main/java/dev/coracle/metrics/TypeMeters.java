@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TypeMeters {
     /**
-     * How long a sample is reused. This is longer than a scrape takes, and shorter than the interval between scrapes.
+     * How long the replicas' statuses are cached. The time is long enough that all meters in one metrics scrape share
+     * one sample, and short enough that the next scrape gets a new one.
      */
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -86,10 +87,13 @@ final class TypeMeters {
 
         boolean stopped;
 
-        /** False for the record that accumulates the counters of deleted groups. */
+        /**
+         * Whether this object describes an existing group. False for the pseudo-group that accumulates the final
+         * counter values of deleted groups.
+         */
         boolean exists;
 
-        /** False if the group runs only on other hosts. */
+        /** Whether this host has a replica of the group. */
         boolean isHere;
 
         /** The replica's status, or null if it did not respond to the latest request. */
@@ -139,8 +143,9 @@ final class TypeMeters {
     }
 
     /**
-     * Returns whether a replica hears from a leader. A non-voting replica keeps naming its last leader, so its unready
-     * reason is checked too.
+     * Returns whether a replica is in contact with a leader. A non-voting replica never starts an election, and so
+     * keeps reporting its last leader even after losing contact. This method therefore also checks whether the replica
+     * is unready for lack of a leader.
      */
     private static boolean hearsLeader(RaftStatus replica) {
         return replica.leader() != 0
@@ -153,7 +158,10 @@ final class TypeMeters {
         return types;
     }
 
-    /** Registers the meters for all types that the host knows, which include every type that it can run. */
+    /**
+     * Registers the meters for every group type that the host knows. No meters need to be added later, because a host
+     * cannot run groups of any other type.
+     */
     void bindTo(MeterRegistry registry, Registrations registrations) {
         for (String type : typesOf(host)) {
             for (Count count : COUNTS) {
@@ -169,7 +177,8 @@ final class TypeMeters {
                 registrations.add(
                         registry,
                         meter.isCounter()
-                                // The function keeps this object alive; the registry's own reference is weak.
+                                // Micrometer holds only a weak reference to "this". The lambda captures it too, so that
+                                // it is not garbage collected.
                                 ? FunctionCounter.builder(meter.name(), this, weak -> combine(type, value, false))
                                         .description(description)
                                         .tags(tags.and("type", type))

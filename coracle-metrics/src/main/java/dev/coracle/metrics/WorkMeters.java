@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 /** The timers and counters for a member's log syncs, commits, applies and snapshots, in one registry. */
 final class WorkMeters {
     /**
-     * Histogram buckets that double from 125 microseconds to about 8 seconds. They include etcd's, which start at one
-     * millisecond.
+     * The histogram bucket boundaries, which double from 125 microseconds to about 8 seconds. They are a superset of
+     * etcd's buckets, which start at one millisecond.
      */
     private static final Duration[] BUCKETS = IntStream.range(0, 17)
             .mapToObj(i -> Duration.ofNanos(125_000L << i))

@@ -6,8 +6,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
 /**
- * A write batch that rejects operations that the database cannot apply. RocksDB itself would notice only halfway
- * through the batch, and then refuse all further writes.
+ * A write batch that rejects invalid operations as they are added. Without this check, RocksDB would fail halfway
+ * through applying the batch, and then refuse all further writes to the database.
  */
 final class CheckedBatch extends WriteBatch {
     private static final int DEFAULT_FAMILY = 0;
@@ -59,8 +59,8 @@ final class CheckedBatch extends WriteBatch {
     }
 
     /**
-     * Writes an ordinary deletion. After a real single deletion of a key that was written twice, a compaction would
-     * bring the older value back.
+     * Deletes a key with an ordinary delete instead of RocksDB's SingleDelete. If the key had been written twice,
+     * SingleDelete would let a compaction bring back the older value.
      */
     @Override
     public void singleDelete(byte[] key) throws RocksDBException {

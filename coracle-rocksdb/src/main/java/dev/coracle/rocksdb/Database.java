@@ -34,8 +34,8 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * The RocksDB database of a log store, with its native objects. Thread-safe. It prevents any use after closing, which
- * would crash the JVM.
+ * A thread-safe wrapper around the RocksDB database of a Raft log store and its native objects. The wrapper prevents
+ * any use of the database after it has been closed, because that would crash the JVM.
  */
 final class Database implements AutoCloseable {
     static final int MAX_OPEN_FILES = 256;
@@ -65,7 +65,10 @@ final class Database implements AutoCloseable {
     private final WriteOptions synced = new WriteOptions().setSync(true);
     private final WriteOptions unsynced = new WriteOptions();
 
-    /** Held shared while the database is in use, and exclusively to close it. */
+    /**
+     * The lock that prevents closing the database while it is in use. Operations take the read lock, and {@code close}
+     * takes the write lock.
+     */
     private final ReadWriteLock use = new ReentrantReadWriteLock();
 
     private boolean closed;
@@ -94,8 +97,8 @@ final class Database implements AutoCloseable {
 
     private static Options tracked() {
         Properties tracking = new Properties();
-        // Without this option, a missing or truncated WAL file goes unnoticed if a newer one exists. Options has no
-        // setter for it.
+        // Make RocksDB track its WAL files in the manifest. Otherwise, it would not notice a missing or truncated WAL
+        // file if a newer one exists. The Java API has no setter for this option, so it is set as a property.
         tracking.setProperty("track_and_verify_wals_in_manifest", "true");
         try (DBOptions tracked = DBOptions.getDBOptionsFromProps(tracking);
                 ColumnFamilyOptions others = new ColumnFamilyOptions()) {
@@ -108,8 +111,8 @@ final class Database implements AutoCloseable {
                 // Opening must recover all synced data or fail. Only the last record may be truncated.
                 .setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords)
                 .setParanoidChecks(true)
-                // Flush during recovery, since recovered data may be only in the OS cache and must be durable before it
-                // is used.
+                // Flush the recovered data when the database opens. After a process crash, that data may exist only in
+                // the OS page cache, and it must be durable before Raft relies on it.
                 .setAvoidFlushDuringRecovery(false)
                 .setWriteBufferSize(settings.writeBufferBytes())
                 .setMaxWriteBufferNumber(2)
@@ -133,7 +136,8 @@ final class Database implements AutoCloseable {
             if (!disk.exists(directory.resolve(CURRENT))) {
                 create(disk, directory, settings);
             } else if (disk.list(directory).stream().noneMatch(name -> name.endsWith(LOG))) {
-                // A database always has a WAL file, but RocksDB would treat a missing one as empty.
+                // An existing database always has a WAL file. If that file is missing, fail, because RocksDB would open
+                // the database anyway and silently lose the data.
                 throw new StorageException(damaged(directory, "its newest log, a file like 000004.log, is missing"));
             }
         } catch (IOException e) {
@@ -163,13 +167,15 @@ final class Database implements AutoCloseable {
     }
 
     /**
-     * Creates a database atomically, by building it in a subdirectory and moving its files up, {@code CURRENT} last.
-     * The directory itself is not replaced, since it may be a link or a mount point.
+     * Creates a database so that a crash never leaves one that looks complete but is not. The database is built in a
+     * subdirectory, and its files are then moved into the given directory, with the file {@code CURRENT} last. Renaming
+     * the whole directory is not possible, because it may be a symbolic link or a mount point.
      */
     private static void create(Disk disk, Path directory, RocksDbOptions settings)
             throws IOException, StorageException {
         Path building = directory.resolve(BUILDING);
-        // Existing files belong to an interrupted creation only if CURRENT is still in the subdirectory.
+        // CURRENT is the last file to be moved out of the temporary subdirectory. If it is still there, any existing
+        // files are left over from an interrupted attempt to create the database.
         boolean unfinished = disk.exists(building.resolve(CURRENT));
         for (String name : Directories.contents(disk, directory)) {
             if (directory.resolve(name).equals(building)) {
@@ -330,8 +336,8 @@ final class Database implements AutoCloseable {
         String message = "cannot " + what + " " + directory + ": " + text
                 + ". Nothing is tried again. See what the system says about the disk and the permissions, then start"
                 + " again";
-        // Match RocksDB's message, since no status code distinguishes a held lock from a lock file that cannot be
-        // opened.
+        // Detect a database that is already in use by RocksDB's error message. The status code is the same whether the
+        // lock is held or the lock file cannot be opened.
         if (text.contains("/LOCK: ") && !text.contains("open a file for lock")) {
             message = directory + " is in use by another process, or by this one: " + text
                     + ". Stop that one, or give the log a directory of its own";
@@ -344,7 +350,7 @@ final class Database implements AutoCloseable {
         return new StorageException(message, cause);
     }
 
-    /** Returns the exception for an operation that RocksDB has failed. */
+    /** Returns a {@link StorageException} that describes a failed RocksDB operation. */
     StorageException failed(String what, RocksDBException cause) {
         return failed(what, directory, cause);
     }

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 /** The in-memory state of one group's log. Only the writing thread uses it, except for {@link #readableHistory}. */
 final class Group {
     /**
-     * A sequence of consecutive log entries.
+     * A sequence of consecutive log entries of one group. Installing a snapshot from the leader starts a new sequence.
      *
-     * @param number identifies the sequence in the keys of its entries
+     * @param number the sequence's ID, which is part of the database key of each of its entries
      * @param terms the terms of the entries, starting with the entry that precedes the first
      */
     record History(long number, TermIndex terms) {}
@@ -20,21 +20,27 @@ final class Group {
     HardState state;
     History history;
 
-    /** The entries that a received snapshot will replace once it is committed, or null. */
+    /**
+     * The previous sequence of log entries, which is kept until the snapshot received from the leader is committed, so
+     * that a crash can roll back to it. Null if no such snapshot is pending.
+     */
     @Nullable
     History interrupted;
 
-    /** The index of the newest snapshot record. */
+    /** The log index of the newest snapshot that has been recorded in this group's log. */
     long snapshotIndex;
 
     // The snapshot index and commit index as of the last sync.
     long durableSnapshotIndex;
     long durableCommit;
 
-    /** The number of the history that has been written to the database, which readers use. */
+    /**
+     * The ID of the sequence of log entries that readers must use. It changes only after the new sequence has been
+     * written to the database.
+     */
     volatile long readableHistory;
 
-    /** The state that was recovered on opening, until the caller has fetched it. */
+    /** The group's state as recovered when the database was opened. Null once it has been returned to the caller. */
     @Nullable
     Recovered recovered;
 

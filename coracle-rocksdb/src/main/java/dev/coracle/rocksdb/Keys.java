@@ -13,9 +13,10 @@ import java.nio.ByteBuffer;
  *   4 group history index      an entry
  * </pre>
  *
- * <p>A group has one history (sequence of entries), and a second one while a received snapshot waits to be committed. A
- * crash before the commit must bring back the old entries, whose indexes the new ones may reuse. Keeping the new
- * entries in memory instead would need unbounded space.
+ * <p>A <em>history</em> is a numbered sequence of consecutive log entries. A group normally has one. After it has
+ * received a snapshot from the leader, it writes new entries to a second history until the snapshot is committed. The
+ * old history is kept because a crash before the commit must restore it, and the new entries may reuse its indexes.
+ * Buffering the new entries in memory instead would need unbounded space.
  */
 final class Keys {
     static final byte[] FORMAT = {0};
@@ -46,12 +47,18 @@ final class Keys {
         return key(ENTRY, group, history, index);
     }
 
-    /** Returns a key that sorts before the history records of all groups. */
+    /**
+     * Returns the lower bound of the key range that holds the history records of all groups. A history record stores
+     * where a sequence of log entries starts.
+     */
     static byte[] firstHistory() {
         return new byte[] {HISTORY};
     }
 
-    /** Returns a key that sorts after the history records of all groups. */
+    /**
+     * Returns the exclusive upper bound of the key range that holds the history records of all groups. A history record
+     * stores where a sequence of log entries starts.
+     */
     static byte[] behindHistories() {
         return new byte[] {HISTORY + 1};
     }

@@ -26,8 +26,8 @@ final class NativeCode {
             return;
         }
         try {
-            // Load the library directly first. If RocksDB.loadLibrary() itself failed, each later call would wait for
-            // ten seconds.
+            // Load the native library before calling RocksDB.loadLibrary(). If the loading failed inside that method,
+            // every later call to it would block for ten seconds.
             String directory = System.getenv(DIRECTORY);
             if (directory == null) {
                 loadAndDelete();

@@ -20,7 +20,10 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Recovers the state of each group's log when a database is opened. It reads only a few entries of each term. */
+/**
+ * Recovers the state of each group's Raft log when a database is opened. Recovery does not scan the whole log, but
+ * reads only a few entries per term.
+ */
 final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDbLogStore.class);
 
@@ -110,8 +113,8 @@ final class Recovery {
     }
 
     /**
-     * Adds the first entry of each term in the range after {@code from}, up to {@code to}. Terms never decrease, so a
-     * binary search finds them.
+     * Adds to {@code firsts} the first entry of each term that begins after the entry {@code from} and no later than
+     * the entry {@code to}. Terms never decrease along the log, so a binary search finds these entries.
      */
     private void addFirsts(long group, long history, EntryId from, EntryId to, List<EntryId> firsts)
             throws StorageException {

@@ -36,15 +36,15 @@ import org.rocksdb.WriteBatch;
  * {@link RocksDbOptions#maxBatchBytes} is synced in several parts.
  *
  * <p>RocksDB verifies its own checksums. If synced data is corrupt, opening or reading fails with a
- * {@link StorageException} that says what to do. Only a truncated record at the very end of RocksDB's write-ahead log
- * is treated as never synced. If a power failure leaves such a record at its full length but with wrong content,
- * opening also fails.
+ * {@link StorageException} that says what to do. A truncated record at the very end of RocksDB's write-ahead log is
+ * assumed not to have been synced, and is discarded. If a power failure leaves that last record at its full length but
+ * with wrong content, opening fails.
  *
- * <p>The first failed write is final: every later write throws the same exception.
+ * <p>After a write has failed, every later write throws the same exception.
  *
- * <p>If only the commit index of the hard state has changed, {@link #sync} writes it without waiting for the disk, so
- * that it survives a crash of the process but perhaps not of the machine. It does wait while a snapshot record is not
- * yet committed.
+ * <p>If only the commit index of the hard state has changed, {@link #sync} writes it without waiting for the disk. The
+ * commit index then survives a crash of the process, but perhaps not a crash of the machine. As an exception,
+ * {@code sync} always waits for the disk while the log contains a snapshot that is not yet committed.
  */
 public final class RocksDbLogStore implements LogStore {
     /** An upper bound on a batch record's size, excluding the entry's data and context. */
@@ -59,8 +59,8 @@ public final class RocksDbLogStore implements LogStore {
     private final FileDisk disk = new FileDisk();
 
     /**
-     * A file that RocksDB creates with the database and never changes. It is used to detect that the directory was
-     * moved or deleted.
+     * An open handle on RocksDB's IDENTITY file, which is created with the database and never changes. The handle is
+     * used to detect that the database's directory has been moved or deleted.
      */
     private final DiskFile identity;
 
@@ -181,7 +181,7 @@ public final class RocksDbLogStore implements LogStore {
             Entry entry = decode(scratch, length);
             if (Keys.number(iterator.key(), 2) != next || entry.index() != next) {
                 if (found.isEmpty()) {
-                    // The first requested entry has been released.
+                    // The first requested entry has been removed by log compaction, so return no entries.
                     break;
                 }
                 throw database.damaged("entry " + next + " is missing before entry " + entry.index());
@@ -294,8 +294,8 @@ public final class RocksDbLogStore implements LogStore {
         byte[] encoded = EtcdCodec.INSTANCE.hardStates().encode(next);
         keepWithinBatch(encoded.length);
         batch.put(Keys.state(group.id), encoded);
-        // Also sync while a received snapshot is uncommitted, since it takes effect only once a durable hard state
-        // commits it.
+        // Sync if the term or vote has changed. Also sync while a snapshot from the leader is uncommitted, because the
+        // snapshot takes effect only once a commit index that covers it is durable.
         mustSync |= next.term() != group.state.term()
                 || next.vote() != group.state.vote()
                 || group.durableCommit < group.snapshotIndex;
@@ -387,7 +387,8 @@ public final class RocksDbLogStore implements LogStore {
         changing(() -> {
             for (Group group : groups.values()) {
                 if (group.durableCommit < group.state.commit()) {
-                    // Write the state again, since RocksDB does not sync an empty batch.
+                    // Add the hard state to the batch even if it is unchanged, because RocksDB does not sync an empty
+                    // batch.
                     batch.put(
                             Keys.state(group.id),
                             EtcdCodec.INSTANCE.hardStates().encode(group.state));
@@ -405,7 +406,8 @@ public final class RocksDbLogStore implements LogStore {
         try {
             database.write(batch, sync);
             if (sync && !identity.isAt(directory.resolve(IDENTITY))) {
-                // Fail, because RocksDB would keep writing and syncing files that a restart cannot find.
+                // The database's directory has been moved or deleted. Fail, because RocksDB would keep writing to its
+                // open files, which a restart could not find.
                 throw gone();
             }
         } catch (StorageException e) {
@@ -502,7 +504,10 @@ public final class RocksDbLogStore implements LogStore {
         return syncs.get();
     }
 
-    /** {@inheritDoc} RocksDB's own threads do that work, so this agent only measures the free disk space. */
+    /**
+     * {@inheritDoc} RocksDB's own background threads maintain the files, so the returned agent only measures the free
+     * disk space.
+     */
     @Override
     public Agent housekeeping() {
         return new Agent() {
@@ -558,7 +563,7 @@ public final class RocksDbLogStore implements LogStore {
         try {
             identity.close();
         } catch (IOException e) {
-            // Ignore the failure, since the file was only opened for reading.
+            // Ignore a failure to close the file. It was opened only for reading, so no data can be lost.
         }
     }
 }

@@ -1,8 +1,9 @@
 package dev.coracle.rocksdb;
 
 /**
- * Configures and reports the native memory and the background threads that all entity shards and {@link RocksDbStateMachine}s
- * of this process share. Call the setters before the first host or member starts. A {@link RocksDbLogStore} has its own memory.
+ * Configures and reports the native memory and the background threads that all entity shards and
+ * {@link RocksDbStateMachine}s of this process share. Call the setters before the first host or member starts. These
+ * settings do not cover the memory of a {@link RocksDbLogStore}, which is configured with {@link RocksDbOptions}.
  */
 public final class RocksDbResources {
     private RocksDbResources() {}
@@ -22,8 +23,9 @@ public final class RocksDbResources {
     }
 
     /**
-     * Sets the number of threads for flushes, and the same number for compactions. The default is 1 each. The number takes
-     * effect when the next database opens, and running threads are never removed.
+     * Sets the number of background threads in each of RocksDB's two pools: one for flushes and one for compactions.
+     * The default is 1. The number takes effect when the next database opens. Lowering it does not stop threads that
+     * are already running.
      *
      * @throws IllegalArgumentException if the number is not from 1 to 64
      */
@@ -49,7 +51,10 @@ public final class RocksDbResources {
         return SharedMemory.sum("rocksdb.size-all-mem-tables");
     }
 
-    /** Returns the total size of the table files of all open databases. Files that only a checkpoint retains do not count. */
+    /**
+     * Returns the total size of the SST files of all open databases, in bytes. Obsolete files that are kept only by a
+     * checkpoint are not included.
+     */
     public static long diskBytes() {
         return SharedMemory.sum("rocksdb.total-sst-files-size");
     }

@@ -25,23 +25,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A state machine that keeps its state in RocksDB. A subclass implements {@code apply} and its queries with {@link #get},
- * {@link #put}, {@link #delete}, {@link #write} and {@link #scan}. A subclass whose commands have effects also implements
- * {@link ActiveStateMachine}.
+ * A state machine that keeps its state in RocksDB. A subclass implements {@code apply} and its queries with
+ * {@link #get}, {@link #put}, {@link #delete}, {@link #write} and {@link #scan}. To emit events, send messages or
+ * schedule timers, a subclass also implements {@link ActiveStateMachine}.
  *
- * <p>These methods throw an {@link IllegalStateException} while the machine is closed, and a {@link StorageFailedException}
- * if the disk fails. Do not catch the latter: it stops the member, so that other members take over. After a write or a command
- * has failed that way, every call fails until the machine is reopened, because the state may lack a change.
+ * <p>The data access methods throw an {@link IllegalStateException} while the state machine is closed, and a
+ * {@link StorageFailedException} if the disk fails. Do not catch the latter: it stops the member, so that other members
+ * take over. After a disk failure in a write or a command, the state may be missing a change, so every call fails until
+ * the state machine is reopened.
  *
- * <p>All machines of a process share one memory budget outside the heap; see {@link RocksDbResources}. Only the default column
- * family is supported, so separate kinds of data by key prefixes. A database with more column families gets no checkpoint and
- * no digest.
+ * <p>All state machines of a process share one memory budget outside the heap; see {@link RocksDbResources}. Only the
+ * default column family is supported, so use key prefixes to separate different kinds of data. Checkpoints and digests
+ * fail if the database has more column families.
  *
- * <p>On a full disk, checkpoints fail, and commands are applied until the write buffers are full. A write then waits for free
- * space, and stops the member after 30 seconds.
+ * <p>On a full disk, checkpoints fail, and commands are applied until the write buffers are full. A write then waits
+ * for free space, and stops the member after 30 seconds.
  *
- * @param <C> the commands
- * @param <R> the results; {@link Void} if there are none
+ * @param <C> the type of the commands
+ * @param <R> the type of the results, or {@link Void} if there are none
  */
 public abstract class RocksDbStateMachine<C, R extends @Nullable Object> implements DiskStateMachine<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDbStateMachine.class);
@@ -54,12 +55,15 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     private @Nullable StorageException loadFailure;
 
     /**
-     * The thread that is applying a command, or null. Not volatile, since a thread only compares it with itself, and
-     * sees its own writes.
+     * The thread that is applying a command, or null. The field need not be volatile, because a thread only checks
+     * whether the field refers to that thread itself, and a thread always sees its own writes.
      */
     private @Nullable Thread applying;
 
-    /** The failure after which the open database may differ from those of other members, or null if there was none. */
+    /**
+     * The I/O failure that may have left this database inconsistent with those of the other members, or null if there
+     * has been none.
+     */
     private volatile @Nullable UncheckedIOException broken;
 
     /** A callback that adds changes to a write batch. */
@@ -79,9 +83,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
 
-    /** Creates a closed machine. The member opens it. */
+    /** Creates a state machine whose database is not open yet. The Raft member opens the database when it starts. */
     protected RocksDbStateMachine() {
-        // Load the library here. That can take seconds, which in open() would count as a hang.
+        // Load RocksDB's native library now rather than in open(). Loading can take seconds, and the member would
+        // report an open() call that slow as a hung state machine.
         try {
             NativeCode.load();
         } catch (StorageException e) {
@@ -93,22 +98,23 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      * Customizes the RocksDB options. Called each time before the database is opened. All files must stay in the
      * database's directory.
      *
-     * <p>Reads must not depend on when a member flushes or compacts, or on its clock. Therefore:
+     * <p>All members must read the same data, regardless of their clocks and of when they flush or compact. Some
+     * options are therefore restricted:
      *
      * <ul>
      *   <li>With a prefix extractor, iterators still see all keys, unless their {@code ReadOptions} ask for one prefix.
-     *   <li>In-place updates and best-efforts recovery stay off, and paranoid checks stay on.
-     *   <li>A custom comparator turns off the default Bloom filter. Use a filter or blob files with it only if equal
-     *       keys have equal bytes.
-     *   <li>A compaction filter or FIFO compaction (with its TTL) causes a warning in the log, because members then
-     *       hold different rows. {@code apply} and {@link #digest} must ignore rows that may be gone. It is better to
-     *       delete rows with a command.
-     *   <li>Plain tables also cause a warning, because a scan then works only within one prefix.
+     *   <li>In-place updates and best-efforts recovery are always disabled, and paranoid checks are always enabled.
+     *   <li>A custom comparator turns off the default Bloom filter. Combine a custom comparator with a filter or with
+     *       blob files only if keys that compare as equal also have equal bytes.
+     *   <li>A compaction filter or FIFO compaction (with its TTL) causes a logged warning, because each member then
+     *       removes rows at a different time. {@code apply} and {@link #digest} must ignore rows that may have been
+     *       removed. It is better to delete rows with a command.
+     *   <li>The plain table format also causes a warning, because a scan then works only within one prefix.
      * </ul>
      */
     protected void configure(Options options) {}
 
-    /** {@inheritDoc} An override must call this method first. */
+    /** {@inheritDoc} A subclass that overrides this method must call {@code super.open} first. */
     @Override
     public synchronized void open(Path directory) throws IOException, StorageException {
         if (open != null) {
@@ -132,8 +138,11 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * {@inheritDoc} If the database fails during the command, this method throws that failure even if the subclass has
-     * caught it. An override loses this protection, and must let an {@link UncheckedIOException} propagate.
+     * {@inheritDoc}
+     *
+     * <p>If a database operation fails during the command, this implementation rethrows that failure even if the
+     * subclass has caught it. A subclass that overrides this overload loses that safeguard, so it must let every
+     * {@link UncheckedIOException} propagate.
      */
     @Override
     public R apply(C command, EntryInfo entry) {
@@ -152,10 +161,11 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Applies a command with its effects if this is an {@link ActiveStateMachine}. That repeats the interface's default
-     * method, which this class overrides.
+     * Applies a command, and passes the entry's {@code Effects} to it if the subclass implements
+     * {@link ActiveStateMachine}. This duplicates that interface's default {@code apply(command, entry)} method, which
+     * this class hides by overriding it.
      */
-    @SuppressWarnings("unchecked") // The member has made the effects for this machine's commands.
+    @SuppressWarnings("unchecked") // Safe: the effects were created for this machine's commands.
     private R applyWithAnyEffects(C command, EntryInfo entry) {
         return this instanceof ActiveStateMachine && entry.effects().isPresent()
                 ? ((ActiveStateMachine<C, R>) this)
@@ -183,12 +193,12 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Writes several changes atomically. A batch also offers further operations, such as {@code deleteRange}. A
+     * Writes several changes atomically. The batch also offers further operations, such as {@code deleteRange}. A
      * {@code singleDelete} is written as an ordinary deletion.
      *
-     * @throws IllegalArgumentException if a range ends before it starts, or if the options do not allow a change, such
-     *     as a merge without a merge operator. In that case nothing is written on any member, so {@code apply} may
-     *     refuse the command.
+     * @throws IllegalArgumentException if a range ends before it starts, or if the database's options do not allow a
+     *     change, such as a merge without a merge operator. Nothing is written in that case, and every member gets the
+     *     same exception, so {@code apply} may catch it and refuse the command
      */
     protected final synchronized void write(Changes changes) {
         try (WriteBatch batch = new CheckedBatch(opened().options)) {
@@ -216,9 +226,12 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Returns the database, for reads that the other methods do not offer. Use it only within the current command or
-     * query, and close its iterators there; using them after the state machine has closed crashes the JVM. Do not write
-     * through it: such writes are not validated, and one that RocksDB cannot apply stops the member at its next write.
+     * Returns the underlying RocksDB database, for reads that the other methods do not offer. Use it only within the
+     * current command or query, and close all iterators before returning. Using the database or an iterator after the
+     * state machine has closed crashes the JVM.
+     *
+     * <p>Do not write to the database directly. Such writes are not validated, and an invalid one makes the next write
+     * fail, which stops the member.
      */
     protected final RocksDB db() {
         return opened().db;
@@ -262,7 +275,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** {@inheritDoc} An override must call this method last. */
+    /** {@inheritDoc} A subclass that overrides this method must call {@code super.close} last. */
     @Override
     public void close() {
         pins.forEach(Pin::close);
@@ -292,8 +305,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Writes a change, and retries for a while if the disk is full. That is safe, because RocksDB then refuses the
-     * whole change.
+     * Writes a change to the database. If the disk is full, the write is retried for a limited time. Retrying is safe,
+     * because RocksDB applies no part of a change that fails for lack of space.
      */
     private synchronized void change(StateDatabase.Change change, long bytes) {
         for (int seconds = 0; ; seconds++) {
@@ -324,7 +337,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    /** Translates the failure of a call that changed nothing. Outside a command, the database remains usable. */
+    /**
+     * Converts the exception of a RocksDB call that did not modify the database into an unchecked exception. If the
+     * call was not part of a command, the database remains usable.
+     */
     private RuntimeException failed(RocksDBException e) {
         Path directory = opened().directory;
         if (Statuses.isMisuse(e)) {

@@ -11,17 +11,25 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.WriteBufferManager;
 
 /**
- * The native memory that all open state machines share. It is freed when the last one closes, because nothing would free it
- * when their class loader is discarded. The class's lock guards all mutable fields.
+ * The native memory (block cache and write buffer budget) that all open RocksDB state machines share. The memory is
+ * freed explicitly when the last state machine closes, because it would otherwise leak when the application's class
+ * loader is discarded. The class's lock guards all mutable fields.
  *
- * <p>RocksDB's write buffer manager flushes only the database that is being written to, however small its buffer is. The
- * manager therefore only charges the buffers to the cache and acts as a last resort. {@link #balance} chooses what to flush.
+ * <p>When memory runs short, RocksDB's write buffer manager flushes only the database that is being written to, even if
+ * that database's buffer is tiny. This class therefore chooses the buffers to flush itself, in {@link #balance}. The
+ * manager only counts the buffers against the cache's capacity, and flushes as a last resort.
  */
 final class SharedMemory {
-    /** The step by which a write buffer grows. With RocksDB's default, one small row would take a whole MiB. */
+    /**
+     * The size of the blocks in which a write buffer (memtable) allocates memory. With RocksDB's default, a buffer with
+     * one small row would take a whole MiB.
+     */
     static final long BLOCK_BYTES = 32 << 10;
 
-    /** The open databases, each with the round in which its write buffer was last empty or flushed. */
+    /**
+     * The open databases. Each is mapped to the number of the last {@link #balance} call at which its write buffer was
+     * empty or was flushed, from which the buffer's age is computed.
+     */
     private static final Map<StateDatabase, Long> EMPTIED = new LinkedHashMap<>();
 
     private static long budget = 96 << 20;
@@ -33,9 +41,13 @@ final class SharedMemory {
     private static @Nullable SharedMemory current;
 
     /**
-     * The block cache. It has 8 shards, because write buffers are charged in chunks of 256 KiB, which would fill some
-     * of the default 64. Indexes and filters have priority in a third of the cache, so that reads of many different
-     * rows do not evict them.
+     * The block cache that all databases share.
+     *
+     * <p>The cache has 8 shards instead of the default 64. Write buffers reserve cache capacity in chunks of 256 KiB,
+     * which could completely fill smaller shards.
+     *
+     * <p>A third of the cache gives priority to index and filter blocks, so that reads of many different rows do not
+     * evict them.
      */
     final LRUCache cache = new LRUCache(budget, 3, false, 1.0 / 3);
 
@@ -109,12 +121,16 @@ final class SharedMemory {
     }
 
     /**
-     * Flushes write buffers, in descending order of size times age, until the rest fit the budget. By size alone, small
-     * idle buffers would never be flushed. By age alone, every buffer would write tiny files.
+     * Flushes write buffers until the remaining ones fit the memory budget. Buffers with the highest product of size
+     * and age are flushed first.
+     *
+     * <p>Ordering by size alone would never flush small idle buffers, and ordering by age alone would produce many tiny
+     * files.
      */
     static synchronized void balance() {
         round++;
-        // Aim for less than half of the budget, where RocksDB's manager may start to flush on its own.
+        // Keep the write buffers below 5/12 of the memory budget, because RocksDB's write buffer manager may start its
+        // own flushes at one half.
         long excess = -budget / 12 * 5;
         List<Held> held = new ArrayList<>();
         for (Map.Entry<StateDatabase, Long> each : EMPTIED.entrySet()) {
@@ -129,7 +145,8 @@ final class SharedMemory {
         held.sort(Comparator.comparingDouble(one -> -(double) one.bytes * one.rounds));
         for (int i = 0; excess > 0; i++) {
             Held next = held.get(i);
-            // A busy database keeps its age, so it is first again in the next round.
+            // Reset the buffer's age only if the flush has started. If the database was too busy to flush, it keeps its
+            // priority for the next attempt.
             if (next.database.maybeFlush()) {
                 EMPTIED.put(next.database, round);
             }

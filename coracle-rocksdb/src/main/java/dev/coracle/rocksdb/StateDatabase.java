@@ -23,11 +23,17 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
-/** The open database of a state machine, with its native objects. The machine calls one method at a time. */
+/**
+ * The open RocksDB database of a state machine, together with its native objects. Unless a method is documented as
+ * thread-safe, the state machine must not call it concurrently with another.
+ */
 final class StateDatabase {
     private static final long MIB = 1 << 20;
 
-    /** The bytes written between two checks of the shared memory. */
+    /**
+     * The number of bytes that a database may write before it checks again whether the write buffers of all databases
+     * exceed their shared memory budget.
+     */
     private static final long BALANCE_BYTES = 256 << 10;
 
     /** The approximate buffer space that a write takes besides its keys and values. */
@@ -45,18 +51,20 @@ final class StateDatabase {
     private final ReadOptions uncached = new ReadOptions().setFillCache(false);
 
     /**
-     * Held during a write, so that no flush is requested meanwhile. A flush would wait for a stalled write, and block
-     * the state machine that requested it.
+     * The lock that is held during each write, so that other threads do not request a flush of this database at the
+     * same time. If the write were stalled, such a flush would wait for it, and would block the other state machine
+     * that requested the flush.
      */
     private final Lock writing = new ReentrantLock();
 
     /**
-     * The bytes written since the last check of the shared memory. It starts at the limit, so that many state machines
-     * that each write little also trigger a check.
+     * The number of bytes written since this database last checked the shared memory budget. The initial value makes
+     * the first write trigger a check, so that the budget is enforced even if many state machines each write very
+     * little.
      */
     private long unbalancedBytes = BALANCE_BYTES;
 
-    /** A write, which must use the given options. */
+    /** A write operation on the database. It must use the {@code WriteOptions} that it is given. */
     interface Change {
         void applyTo(RocksDB db, WriteOptions options) throws RocksDBException;
     }
@@ -66,7 +74,8 @@ final class StateDatabase {
         this.options = options;
         this.db = db;
         this.memory = memory;
-        // Plain tables with a prefix extractor refuse any other seek.
+        // With the plain table format and a prefix extractor, RocksDB supports only seeks within one prefix, so
+        // restrict the scan accordingly.
         scanning.setPrefixSameAsStart(!options.hasBlockBasedTables());
     }
 
@@ -97,7 +106,10 @@ final class StateDatabase {
         return db.newIterator(scanning);
     }
 
-    /** Returns an iterator that does not evict cached blocks. */
+    /**
+     * Returns an iterator for scanning the whole database. Its reads are not added to the block cache, so that the scan
+     * does not evict other blocks.
+     */
     RocksIterator newFullScan() {
         return db.newIterator(uncached);
     }
@@ -130,11 +142,13 @@ final class StateDatabase {
     }
 
     /**
-     * Returns the size of the active write buffer, or 0 if the state machine has its own buffer manager. Thread-safe.
+     * Returns the size of this database's active write buffer, as counted against the shared memory budget. Returns 0
+     * if the application has configured its own write buffer manager. This method is thread-safe.
      */
-    @SuppressWarnings("ReferenceEquality") // Managers have no equality of their own.
+    @SuppressWarnings("ReferenceEquality") // WriteBufferManager does not override equals.
     long sharedBufferBytes() {
-        // The size property omits the unused rest of the last block.
+        // Add one allocation block, because RocksDB's size property does not include the unused part of the buffer's
+        // last block.
         return options.writeBufferManager() != memory.buffers || property("rocksdb.num-entries-active-mem-table") == 0
                 ? 0
                 : property("rocksdb.cur-size-active-mem-table") + SharedMemory.BLOCK_BYTES;
@@ -167,7 +181,8 @@ final class StateDatabase {
             flush(false);
             return true;
         } catch (IOException | RocksDBException e) {
-            // The database's own machine sees the failure at its next write or checkpoint.
+            // Ignore the failed flush here. The state machine that owns this database sees the error at its next write
+            // or checkpoint.
             return false;
         } finally {
             writing.unlock();
@@ -182,7 +197,8 @@ final class StateDatabase {
             throw new IOException("the disk of " + directory + " is full: " + usable
                     + " bytes are free, and a checkpoint needs " + needed + ". Nothing is lost; free space");
         }
-        // Allow write stalls, because the flush would otherwise wait for compactions first.
+        // Allow the flush to stall writes. Otherwise, RocksDB would delay the flush until pending compactions have
+        // finished.
         try (FlushOptions immediately =
                 new FlushOptions().setAllowWriteStall(true).setWaitForFlush(wait)) {
             db.flush(immediately);
@@ -193,7 +209,9 @@ final class StateDatabase {
         return file.endsWith(".sst") || file.endsWith(".blob");
     }
 
-    // Does not use RocksDB's Checkpoint, which syncs on the applier thread, and fails if links are refused with EPERM.
+    // Creates the checkpoint by linking and copying the files directly. RocksDB's Checkpoint class is not used, because
+    // it would sync files on the thread that applies commands, and because it fails if the file system refuses hard
+    // links with EPERM.
     void checkpoint(Path target) throws IOException, RocksDBException {
         flush(true);
         db.disableFileDeletions();
@@ -213,8 +231,8 @@ final class StateDatabase {
             if (neverChanges(name)) {
                 linkOrCopy(from, to);
             } else if (name.startsWith("MANIFEST-")) {
-                // Truncate the copy and write CURRENT here, since running compactions may append to the manifest or
-                // replace it.
+                // Running compactions may append to the manifest or replace it. Therefore truncate the manifest's copy
+                // to its size at the time of the checkpoint, and write a new CURRENT file that points to it.
                 try (FileChannel copy = FileChannel.open(Files.copy(from, to), StandardOpenOption.WRITE)) {
                     copy.truncate(live.manifestFileSize);
                 }
@@ -225,8 +243,8 @@ final class StateDatabase {
 
     private static void linkOrCopy(Path from, Path to) throws IOException {
         if (Files.readAttributes(from, BasicFileAttributes.class).fileKey() == null) {
-            // Copy on systems without file keys, such as Windows, where a link to an open file may block deleting a
-            // checkpoint.
+            // Copy the file instead of linking it on systems that have no file keys (inode numbers), such as Windows.
+            // There, a hard link to an open file may prevent the checkpoint from being deleted.
             Files.copy(from, to);
             return;
         }

@@ -19,7 +19,10 @@ import org.rocksdb.NativeComparatorWrapper;
 import org.rocksdb.Options;
 import org.rocksdb.SkipListMemTableConfig;
 
-/** The options of a state machine's database. They remember the comparator and the merge operator, which have no getters. */
+/**
+ * The RocksDB options of a state machine's database. This subclass records the comparator and the merge operator that
+ * the application sets, because {@code Options} has no getters for them.
+ */
 final class StateOptions extends Options {
     private static final long MIB = 1 << 20;
 
@@ -38,11 +41,13 @@ final class StateOptions extends Options {
                 .setPartitionFilters(true)
                 .setCacheIndexAndFilterBlocks(true);
         setTableFormatConfig(tables)
-                // Keep the buffer small, since the applier thread waits for its flush at each checkpoint.
+                // Keep the write buffer small, because the thread that applies commands must wait for the buffer to be
+                // flushed at each checkpoint.
                 .setWriteBufferSize(16 * MIB)
                 .setArenaBlockSize(SharedMemory.BLOCK_BYTES)
                 .setWriteBufferManager(memory.buffers)
-                // These two options keep opening from reading every file.
+                // Limit the open files and skip the statistics update, so that opening the database does not read every
+                // SST file.
                 .setMaxOpenFiles(512)
                 .setSkipStatsUpdateOnDbOpen(true)
                 .setAvoidFlushDuringShutdown(true)
@@ -57,8 +62,8 @@ final class StateOptions extends Options {
 
     static StateOptions defaults(SharedMemory memory) {
         Properties withoutSetter = new Properties();
-        // Without this option, iterators with a prefix extractor miss keys of other prefixes once those have been
-        // flushed.
+        // Make iterators use total key order by default. Otherwise, if the application sets a prefix extractor, an
+        // iterator would skip keys with other prefixes once those keys have been flushed.
         withoutSetter.setProperty("prefix_seek_opt_in_only", "true");
         try (DBOptions database = DBOptions.getDBOptionsFromProps(withoutSetter);
                 ColumnFamilyOptions family = new ColumnFamilyOptions()) {
@@ -66,25 +71,33 @@ final class StateOptions extends Options {
         }
     }
 
-    /** Reverts the application's settings that would trade correct results for speed. */
-    @SuppressWarnings("ReferenceEquality") // Only the default configuration is changed.
+    /**
+     * Overrides any options set by the application that could make reads return wrong results, such as in-place
+     * updates.
+     */
+    @SuppressWarnings("ReferenceEquality") // Identity tells whether the default table config is in use.
     void makeSafe() {
-        // In-place updates would be visible to pinned states and running scans.
+        // Disable in-place updates, because they would change the data that point-in-time views and running scans see.
         setInplaceUpdateSupport(false);
         if (!memTableFactoryName().equals("SkipListFactory")) {
-            // Use a skip list, since memtables that hash prefixes miss short keys until they are flushed.
+            // Always use a skip list as the memtable. With a memtable that hashes key prefixes, reads would not find
+            // keys shorter than the prefix until they have been flushed.
             setMemTableConfig(new SkipListMemTableConfig());
         }
-        // With best-efforts recovery, a checkpoint with a missing file would open as an older state.
+        // Disable best-efforts recovery, because it would open a checkpoint with a missing file as an older state
+        // instead of failing.
         setBestEffortsRecovery(false).setParanoidChecks(true);
         if (comparator != null && tableFormatConfig() == tables) {
-            // Remove the Bloom filter: the comparator may treat different bytes as the same key, which the filter would
-            // miss.
+            // Remove the Bloom filter if there is a custom comparator. The comparator may treat keys with different
+            // bytes as equal, and the filter would then wrongly report such a key as absent.
             setTableFormatConfig(tables.setFilterPolicy(null));
         }
     }
 
-    /** Describes the settings that still make reads depend on flushes, compactions or the clock. */
+    /**
+     * Returns a description of each configured option that could make members read different data, depending on their
+     * clocks or on when they flush and compact.
+     */
     List<String> hazards() {
         List<String> hazards = new ArrayList<>();
         if (compactionFilter() != null || compactionFilterFactory() != null) {
@@ -108,7 +121,10 @@ final class StateOptions extends Options {
         return merges;
     }
 
-    /** Returns whether a key sorts after another. Always false for a native comparator, which Java cannot call. */
+    /**
+     * Returns true if {@code key} is known to sort after {@code other}. With a comparator that is implemented in native
+     * code, the result is always false, because Java cannot call that comparator.
+     */
     boolean isKnownToFollow(byte[] key, byte[] other) {
         if (comparator == null) {
             return (reversed ? Arrays.compareUnsigned(other, key) : Arrays.compareUnsigned(key, other)) > 0;

@@ -11,8 +11,9 @@ final class Statuses {
     private Statuses() {}
 
     /**
-     * Returns whether an error means that the disk is full. That includes {@code Incomplete}: the write was stalled
-     * behind background work that RocksDB will retry, which on a local file system happens for lack of space.
+     * Returns whether a RocksDB error means that the disk is full. The status {@code Incomplete} is treated as a full
+     * disk too. It means that the write was stalled by a failed flush or compaction that RocksDB will retry, which on a
+     * local file system happens for lack of space.
      */
     static boolean isDiskFull(RocksDBException e) {
         return hasCode(e, Status.Code.Incomplete)

@@ -3,8 +3,9 @@ package dev.coracle.spring;
 import dev.coracle.RaftBuilder;
 
 /**
- * A bean that identifies the commands of the state machine bean that add no events, messages or timers. Such commands
- * are still accepted when {@code coracle.max-effect-bytes} is reached. See {@link RaftBuilder#addsNoEffects}.
+ * A bean that tells which of the state machine's commands never emit events, send messages or schedule timers. Such
+ * commands are still accepted when the pending events, messages and timers have reached the memory limit
+ * {@code coracle.max-effect-bytes}. See {@link RaftBuilder#addsNoEffects}.
  *
  * @param <C> the command type
  */

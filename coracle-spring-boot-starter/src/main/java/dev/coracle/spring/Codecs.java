@@ -22,10 +22,11 @@ final class Codecs {
     private final String advice;
 
     /**
-     * Creates a lookup for the two type arguments, command and result, of a generic type.
+     * Creates a codec lookup for a generic type whose first two type arguments are the command type and the result
+     * type.
      *
-     * @param owner the name of the class or injection point with that type, for error messages
-     * @param advice the advice to give if a type argument cannot be resolved
+     * @param owner the name of the class or injection point that has the generic type, for error messages
+     * @param advice the remedy to suggest in the error message if a type argument cannot be resolved
      */
     Codecs(ListableBeanFactory beans, ResolvableType types, String owner, String advice) {
         this.beans = beans;
@@ -66,8 +67,8 @@ final class Codecs {
     }
 
     /**
-     * Returns the result codec without the wrapper for null. Clients use it, since they learn from the members whether
-     * results are wrapped.
+     * Returns the result codec without wrapping it in {@code Codec.nullable}. Clients use this codec, because the
+     * members tell a client whether their results are wrapped.
      */
     Codec<Object> plainResults() {
         return find(1, "results", false);
@@ -103,8 +104,8 @@ final class Codecs {
     }
 
     /**
-     * Returns whether the named bean is the command codec, the result codec, or the {@link CommandVersions} for this
-     * command type.
+     * Returns whether the starter uses the named bean for this state machine: as its command codec, as its result
+     * codec, or as its {@link CommandVersions}.
      */
     boolean takes(String bean) {
         return Stream.of(
@@ -115,8 +116,8 @@ final class Codecs {
     }
 
     /**
-     * Fails if there is a bean of this kind for another command type. It would be ignored, which would be noticed only
-     * during an upgrade or an outage.
+     * Throws if the application has a bean of the given class that does not match the state machine's command type.
+     * Such a bean would be silently ignored, and the mistake would show only during an upgrade or an outage.
      */
     private void refuseOthers(Class<?> kind) {
         String[] names = beans.getBeanNamesForType(kind);
@@ -129,10 +130,11 @@ final class Codecs {
     /**
      * Returns the codec for the command type or the result type.
      *
-     * @param parameter the type's position among the type parameters of {@link StateMachine}
-     * @param nullable whether a built-in codec must accept null, which is a common result
+     * @param parameter the type's position among the type parameters of {@link StateMachine}: 0 for commands, 1 for
+     *     results
+     * @param nullable whether to wrap a built-in codec so that it supports null, which commands often return
      */
-    @SuppressWarnings("unchecked") // The bean factory has compared the types.
+    @SuppressWarnings("unchecked") // Safe: the bean factory has matched the generic type.
     private Codec<Object> find(int parameter, String role, boolean nullable) {
         ResolvableType type = types.getGeneric(parameter);
         Class<?> values = type.resolve();

@@ -3,8 +3,8 @@ package dev.coracle.spring;
 import dev.coracle.RaftBuilder;
 
 /**
- * A bean that returns the {@code coracle.application-version} that each command needs. It applies to the member, and to
- * clients with the same command type. See {@link RaftBuilder#commandVersion}.
+ * A bean that returns the minimum {@code coracle.application-version} needed to apply each command. The bean is used by
+ * the application's Raft member, and by clients with the same command type. See {@link RaftBuilder#commandVersion}.
  *
  * <pre>{@code
  * @Bean

@@ -8,13 +8,17 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
 
 /**
- * Detects the Spring events that a callback publishes while beans are still being created. Spring registers
- * {@code @EventListener} methods only after that, so these methods miss such events without any error.
+ * Captures the Spring events that an application callback, such as a {@code RaftListener}, publishes while beans are
+ * still being created. Spring registers {@code @EventListener} methods only after all beans exist, so those methods
+ * would otherwise silently miss the events.
  */
 final class EarlyEvents implements ApplicationListener<ApplicationEvent>, Ordered {
     private static final ThreadLocal<@Nullable Consumer<ApplicationEvent>> SINK = new ThreadLocal<>();
 
-    /** Calls the callback, and also passes each event that it publishes on this thread to the sink. */
+    /**
+     * Runs {@code callback}, and passes every Spring event that it publishes on the current thread to {@code sink}. The
+     * events are also delivered to their usual listeners.
+     */
     static <T extends @Nullable Object> T capture(Consumer<ApplicationEvent> sink, Callable<T> callback)
             throws Exception {
         SINK.set(sink);

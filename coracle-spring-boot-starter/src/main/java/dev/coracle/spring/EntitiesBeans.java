@@ -22,7 +22,9 @@ record EntitiesBeans(Environment environment) implements BeanFactoryPostProcesso
 
     @Override
     public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {
-        // Collect the types before registering any bean, since two types may have the same state class.
+        // First find all entity types for which the application has no Entities bean, and only then register beans.
+        // Otherwise, the bean registered for one type would be mistaken for the application's own bean for another type
+        // with the same state class.
         List<String> types = Stream.of(beans.getBeanNamesForType(EntityType.class, true, false))
                 .filter(name -> !hasOwnEntities(name, beans))
                 .toList();
@@ -48,8 +50,9 @@ record EntitiesBeans(Environment environment) implements BeanFactoryPostProcesso
     }
 
     /**
-     * Returns the {@code Entities} type for an {@code EntityType} bean. Reads the bean definition, since no bean may be
-     * created this early.
+     * Returns the generic type {@code Entities<S>} that corresponds to the named {@code EntityType<S>} bean. The state
+     * class is read from the bean definition, because beans must not be instantiated during bean factory
+     * post-processing.
      */
     private static ResolvableType typeOf(String name, ConfigurableListableBeanFactory beans) {
         Class<?> state = beans.containsBeanDefinition(name)

@@ -10,14 +10,17 @@ import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 
 /**
- * Extends {@link RaftExceptionAdvice} to handle entities' refusals and invalid keys. It replaces that advice, since a
- * second one would need a higher precedence, and would then run before the application's handlers.
+ * Extends {@link RaftExceptionAdvice} so that it also turns entity refusals and invalid entity keys into HTTP error
+ * responses.
+ *
+ * <p>This class is registered instead of its superclass. As a second, separate advice it would need a higher
+ * precedence, and would then run before the application's own exception handlers.
  */
 @ControllerAdvice
 final class EntityExceptionAdvice extends RaftExceptionAdvice {
     /**
-     * The start of the error message for a command that hung. Only the message distinguishes this server error from a
-     * conflict.
+     * The prefix of the error message for an entity command that hung. Such a failure is a server error rather than a
+     * conflict, but it can be recognized only by its message.
      */
     private static final String HUNG_CALL = "the call has hung";
 

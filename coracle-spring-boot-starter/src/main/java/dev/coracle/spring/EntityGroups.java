@@ -24,10 +24,11 @@ record EntityGroups(List<GroupType<?, ?, ?>> types) {
     }
 
     /**
-     * Declares the shards of each entity type on the host. The number of shards has no default, because it can never be
-     * changed.
+     * Declares the shards of each entity type on the host. The application must configure the number of shards
+     * explicitly, because that number can never be changed later.
      *
-     * @param isCustomized whether the application has a customizer, which may declare a type itself
+     * @param isCustomized whether the application has a {@code RaftHostCustomizer} bean, which may declare an entity
+     *     type's shards itself
      */
     void declare(RaftHostBuilder builder, Environment environment, boolean isCustomized) {
         Map<String, Integer> shards = ShardCounts.read(environment, PROPERTY, "an EntityType", names());

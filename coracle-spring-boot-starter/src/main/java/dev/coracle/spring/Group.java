@@ -5,8 +5,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The Raft groups that an application can configure: its own, and the store's. Both have the same properties, under
- * different prefixes.
+ * The two Raft groups that an application can configure: the group of its own state machine, and the group of the
+ * key-value store. Both have the same configuration properties, under different prefixes.
  */
 enum Group {
     /** The group that replicates the application's own state machine. */
@@ -26,12 +26,18 @@ enum Group {
         return prefix;
     }
 
-    /** Returns the name of the property that corresponds to a builder method. */
+    /**
+     * Returns the full name of the Spring property that corresponds to a builder method, such as
+     * {@code coracle.data-directory} for {@code dataDirectory}.
+     */
     String nameOf(String setting) {
         return prefix + '.' + setting.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
     }
 
-    /** Returns a builder's exception with the method name in its message replaced by the property name. */
+    /**
+     * Rewrites a validation error from a Coracle builder so that its message names the Spring property instead of the
+     * builder method.
+     */
     IllegalArgumentException renamed(IllegalArgumentException error) {
         Matcher parts = BUILDER_ERROR.matcher(String.valueOf(error.getMessage()));
         if (!parts.matches()) {

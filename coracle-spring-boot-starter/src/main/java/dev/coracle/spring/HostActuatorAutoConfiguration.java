@@ -28,8 +28,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.http.ResponseEntity;
 
 /**
- * Auto-configuration for a host's health indicator, probes, metrics and status page. They replace those of the state
- * machine's replica.
+ * Auto-configuration for a {@link RaftHost}'s health indicator, probes, metrics and status page. If the host runs the
+ * application's state machine bean, these beans replace the ones that would monitor only that state machine's replica.
  */
 @AutoConfiguration(after = RaftHostAutoConfiguration.class, before = RaftActuatorAutoConfiguration.class)
 @Conditional(RaftHostAutoConfiguration.Requested.class)
@@ -93,8 +93,9 @@ class HostActuatorAutoConfiguration {
         }
 
         /**
-         * Returns the tags for a process with both a host and a separate store member. Prometheus needs the same tag
-         * keys on all meters with one name.
+         * Returns the metric tags for a process that runs both a host and a separate store member. The tags include an
+         * empty {@code type}, because some host meters have that tag, and Prometheus requires the same tag keys on all
+         * meters with the same name.
          */
         static Tags tagsOf(Group group) {
             return RaftActuatorAutoConfiguration.Metrics.tagsOf(group).and("type", "");

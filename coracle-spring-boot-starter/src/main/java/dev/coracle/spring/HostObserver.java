@@ -5,15 +5,15 @@ import dev.coracle.metrics.MemberObserver;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * Wraps a host's {@link MemberObserver}. As a plain bean, the observer would also be registered as a listener of the
- * state machine's replica.
+ * A holder for a host's {@link MemberObserver}. The observer is not a bean itself because it implements
+ * {@code RaftListener}, and the starter registers every such bean with the state machine's replica.
  */
 record HostObserver(MemberObserver observer) {
     void observe(RaftHostBuilder host) {
         host.storageObserver(observer).listener(observer);
     }
 
-    /** Returns the host's observer, or a new, unconnected one if metrics are not configured. */
+    /** Returns the host's observer. If metrics are not configured, returns a new observer that receives no data. */
     static MemberObserver of(ObjectProvider<HostObserver> bean) {
         return bean.getIfUnique(() -> new HostObserver(new MemberObserver())).observer();
     }

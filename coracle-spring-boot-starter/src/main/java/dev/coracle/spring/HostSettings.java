@@ -66,8 +66,11 @@ final class HostSettings {
     }
 
     /**
-     * Returns the {@code keep-keys} value for group types, or null if it is unset or out of range. Earlier releases
-     * ignored the property for types, so it must neither shorten their default nor fail the startup.
+     * Returns the value of {@code coracle.keep-keys} to use as the default for group types, or null if the property is
+     * unset or not between 10 minutes and 365 days.
+     *
+     * <p>An out-of-range value is ignored rather than rejected for backward compatibility: earlier releases did not
+     * apply this property to group types, so it must neither shorten their retention time nor fail the startup.
      */
     static @Nullable Duration keepKeysOfTypes(RaftProperties given) {
         Duration time = given.keepKeys();
@@ -84,8 +87,8 @@ final class HostSettings {
     }
 
     /**
-     * Sets the zones, and declares a group or a shard set for each type, under the type's name. Types whose groups are
-     * created at run time are only registered.
+     * Configures the host's zone settings and declares its groups. Each group type gets one group or one set of shards,
+     * named after the type. A type whose groups are created at run time is registered without declaring a group.
      */
     static void declare(
             RaftHostBuilder builder, List<GroupType<?, ?, ?>> types, HostProperties given, Environment environment) {
@@ -120,7 +123,7 @@ final class HostSettings {
         }
     }
 
-    /** Returns the type with the snapshot properties applied. */
+    /** Returns a copy of the group type with the snapshot-related {@code coracle.*} properties applied. */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> withSnapshots(
             GroupType<C, R, S> type, RaftProperties given) {
         GroupType<C, R, S> result = with(type, given.snapshotEntries(), GroupType::snapshotEntries);
@@ -129,7 +132,10 @@ final class HostSettings {
         return with(result, given.catchUpEntries(), GroupType::catchUpEntries);
     }
 
-    /** Returns the type with all properties of the application's state machine bean applied. */
+    /**
+     * Returns a copy of the group type that runs the application's state machine bean, with all {@code coracle.*}
+     * properties for that state machine applied.
+     */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofApplication(
             GroupType<C, R, S> type, RaftProperties given) {
         Group group = Group.APPLICATION;

@@ -42,8 +42,8 @@ final class LazyEntities<S> implements Entities<S> {
     }
 
     /**
-     * Returns the real client, creating it if necessary. Takes no lock, so that callers do not wait for each other's
-     * timeouts.
+     * Returns the underlying {@link Entities} client, creating it on first use. Creation is not synchronized, so that
+     * concurrent callers do not time out one after another while the hosts are down.
      */
     private Entities<S> find() {
         Entities<S> entities = found;

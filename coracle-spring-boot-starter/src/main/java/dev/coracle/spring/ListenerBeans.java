@@ -25,14 +25,16 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotationAwareOrderComparator;
 
 /**
- * Connects the {@link RaftListener} beans to the member. The listeners are created before the member, unless one of them depends
- * on the member. The member's listener thread waits briefly for all other beans to exist. If the listeners are called earlier,
- * the Spring events that they publish are passed to the {@code @EventListener} methods once those are registered.
+ * Forwards the Raft member's notifications to the application's {@link RaftListener} beans.
+ *
+ * <p>The listener beans are created before the member, unless one of them depends on the member. Notifications are
+ * delayed for a short time until all beans exist. If a listener has to be called before that, any Spring events that it
+ * publishes are replayed to the {@code @EventListener} methods once Spring has registered them.
  */
 final class ListenerBeans implements SmartInitializingSingleton, DisposableBean {
     /**
-     * How long the listeners wait for the other beans to be created. The wait is limited, since one of those beans may
-     * be waiting for a listener.
+     * The maximum time for which notifications to {@link RaftListener} beans are delayed while other beans are being
+     * created. The delay is limited because the creation of a bean may itself be waiting for a notification.
      */
     static final Duration PATIENCE = Duration.ofSeconds(2);
 
@@ -41,14 +43,17 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
     private final Duration patience;
     private final CompletableFuture<List<RaftListener>> created = new CompletableFuture<>();
 
-    /** The listeners if they were created before the member. */
+    /**
+     * The {@link RaftListener} beans, if they could be created before the Raft member. Empty if one of them depends on
+     * the member.
+     */
     private volatile List<RaftListener> early = List.of();
 
     private volatile boolean deferred;
 
     /**
-     * The Spring events that were published too early, each with the event listeners that have received it. Null once all beans
-     * exist. Guarded by this object.
+     * The Spring events that were published before all beans existed, and must be replayed. Each event is mapped to the
+     * Spring listeners that have already received it. Null once all beans exist. Guarded by {@code this}.
      */
     private @Nullable Map<ApplicationEvent, List<Object>> missed = new LinkedHashMap<>();
 
@@ -58,7 +63,10 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
         this.patience = patience;
     }
 
-    /** Returns the listeners for the member whose bean is being created. */
+    /**
+     * Returns the listeners to register with the Raft member that is being created: a single proxy that forwards to all
+     * {@link RaftListener} beans, or an empty list if there are no such beans.
+     */
     List<RaftListener> forMember() {
         try {
             early = beans.orderedStream().toList();
@@ -71,7 +79,7 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
             }
             deferred = true;
         }
-        // A proxy also forwards the default methods that the interface gains later.
+        // Use a dynamic proxy, so that methods added to RaftListener in the future are forwarded automatically.
         return List.of((RaftListener) Proxy.newProxyInstance(
                 RaftListener.class.getClassLoader(),
                 new Class<?>[] {RaftListener.class},
@@ -111,7 +119,8 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
         try {
             return List.copyOf(context.getApplicationListeners());
         } catch (RuntimeException concurrentRegistration) {
-            // Spring's collection is not thread-safe. A duplicate event is better than a lost one.
+            // Spring's listener collection is not thread-safe and was modified concurrently. Assume that no listener
+            // has received the event, because delivering it twice is better than losing it.
             return List.of();
         }
     }
@@ -122,7 +131,10 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
         }
     }
 
-    /** Replays the missed events. Holds the lock meanwhile, so that a listener's newer events come after them. */
+    /**
+     * Replays the Spring events that were published before the {@code @EventListener} methods were registered. The
+     * method is synchronized so that newer events cannot overtake the replayed ones.
+     */
     @Override
     public synchronized void afterSingletonsInstantiated() {
         if (missed != null) {
@@ -146,7 +158,10 @@ final class ListenerBeans implements SmartInitializingSingleton, DisposableBean 
         }
     }
 
-    /** Releases the listener thread if the application fails to start. */
+    /**
+     * Unblocks the Raft member's listener thread, which would otherwise keep waiting for the beans if the application
+     * fails to start.
+     */
     @Override
     public void destroy() {
         created.complete(List.of());

@@ -14,9 +14,11 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.core.env.Environment;
 
 /**
- * Sets the application's liveness state to broken when its member fails, so that it is restarted. A closed member needs
- * no restart. Neither does a removed one, unless {@code founders} is set, in which case a restart joins the cluster
- * again.
+ * Sets the application's liveness state to broken when its Raft member fails, so that the orchestrator restarts the
+ * application.
+ *
+ * <p>A member that was closed normally does not trigger a restart. A member that was removed from the cluster triggers
+ * one only if the {@code founders} property is set, because a restart then rejoins the cluster.
  */
 final class LivenessReporter
         implements SmartInitializingSingleton, ApplicationListener<AvailabilityChangeEvent<LivenessState>> {
@@ -25,9 +27,10 @@ final class LivenessReporter
     private final ApplicationEventPublisher events;
 
     /**
-     * Creates a reporter.
+     * Creates a reporter that watches one Raft member.
      *
-     * @param stopped completes when the member stops; null if there is no member, or a test has replaced it with a mock
+     * @param stopped a future that completes when the member stops; null if there is no member, or a test has replaced
+     *     it with a mock
      */
     LivenessReporter(
             @Nullable CompletableFuture<StopReason> stopped, boolean rejoins, ApplicationEventPublisher events) {
@@ -37,8 +40,9 @@ final class LivenessReporter
     }
 
     /**
-     * Creates a reporter after the {@code ApplicationAvailability} bean. Listeners are called in creation order, and
-     * the reporter must be able to override that bean's state.
+     * Creates a reporter, after making sure that the {@code ApplicationAvailability} bean exists. Spring calls event
+     * listeners in creation order, so this order lets the reporter override the liveness state that the availability
+     * bean has recorded.
      */
     static LivenessReporter after(
             ObjectProvider<ApplicationAvailability> availability,
@@ -59,8 +63,8 @@ final class LivenessReporter
     }
 
     /**
-     * Reports a failure again when Spring Boot declares the application live, which it does even if the member failed
-     * while replaying its log.
+     * Sets the liveness state back to broken if Spring Boot declares the application live although the Raft member has
+     * already failed. This happens if the member fails during startup, for example while replaying its log.
      */
     @Override
     public void onApplicationEvent(AvailabilityChangeEvent<LivenessState> event) {

@@ -61,8 +61,9 @@ final class MachineGroup {
     }
 
     /**
-     * Returns a future that completes when a healthy replica has been replaced, as in a restore. Its successor needs a
-     * new state machine, and therefore a restart of the application.
+     * Returns a future that completes when this host's healthy replica has been replaced by a new one, for example by a
+     * restore from a backup. The new replica needs a fresh state machine instance, so the application must then be
+     * restarted.
      */
     CompletableFuture<StopReason> replaced() {
         return replaced;
@@ -77,14 +78,16 @@ final class MachineGroup {
     }
 
     /**
-     * Waits for the host's replica and returns it. At the first start, that takes until a majority of the hosts has
-     * created the group. If the other hosts run without the state machine, a placeholder is returned, since a rolling
-     * upgrade reaches them only after this host has started.
+     * Waits until this host's replica of the state machine bean is running, and returns that replica. At the first
+     * start, this takes until a majority of the hosts has created the group.
      *
-     * <p>Another thread does the polling, because Spring's shutdown hook interrupts a startup only if its thread waits
-     * without a timeout.
+     * <p>If the other hosts do not have the state machine yet, this method returns a placeholder instead of waiting.
+     * Waiting would deadlock a rolling upgrade, which upgrades the other hosts only after this host has started.
      *
-     * @param repairs whether to drop a replica that fails to start, so that the next start gets a fresh copy
+     * <p>Another thread polls the replica's state while the calling thread waits without a timeout, because Spring's
+     * shutdown hook can interrupt a startup only in such a wait.
+     *
+     * @param repairs whether to delete a replica that fails to start, so that the next start gets a fresh copy
      * @throws IllegalStateException if the replica or the host has stopped
      */
     Raft<?, ?, ?> awaitReplica(RaftHost host, boolean repairs) throws InterruptedException {
@@ -103,12 +106,15 @@ final class MachineGroup {
                             : "This application ends before `cluster repair` can reach it. To drop a damaged replica, start it once with "
                                     + HostProperties.PREFIX + ".repair=true"));
         } finally {
-            // Ends the polling.
+            // Cancel the future, so that the background thread stops polling for the replica.
             replica.cancel(false);
         }
     }
 
-    /** Drops the replica, and returns a message that describes the outcome. */
+    /**
+     * Deletes this host's failed replica of the state machine bean, so that the next start gets a fresh copy. Returns a
+     * message for the operator that describes the outcome.
+     */
     private static String repair(RaftHost host) throws InterruptedException {
         try {
             host.repair(NAME).get();

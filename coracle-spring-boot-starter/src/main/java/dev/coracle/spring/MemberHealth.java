@@ -34,8 +34,8 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
     }
 
     /**
-     * Returns a host's health. The reasons why replicas have stopped are added to the warnings, since the status only
-     * counts those replicas.
+     * Returns a host's health. For each stopped replica, the reason is added to the warnings, because the host's own
+     * status reports only how many replicas have stopped.
      */
     static MemberHealth of(RaftHost host) {
         MemberHealth health = of(Long.toUnsignedString(host.id()), host.stopped(), host::memberStatus);
@@ -57,7 +57,8 @@ record MemberHealth(boolean isUp, Map<String, Object> details) {
     }
 
     /**
-     * Returns the status of a host's groups, or an empty list if the host hangs, which its own status already shows.
+     * Returns the status of a host's groups, or an empty list if the host does not respond in time. The timeout is not
+     * reported here, because the host's own health check already detects a hang.
      */
     private static List<GroupStatus> groupsOf(RaftHost host) {
         return host.statusAsync()

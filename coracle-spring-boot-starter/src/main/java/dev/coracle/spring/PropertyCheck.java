@@ -19,8 +19,8 @@ import org.springframework.boot.context.properties.source.UnboundElementsSourceF
 import org.springframework.core.env.Environment;
 
 /**
- * Rejects properties that Spring would silently ignore or misread, and that would make a member start empty, alone or
- * without TLS.
+ * Fails the startup on misspelled or malformed properties that Spring would silently ignore or misread. Such a mistake
+ * could make a member start without its data, outside its cluster, or without TLS.
  */
 final class PropertyCheck {
     /**
@@ -51,10 +51,11 @@ final class PropertyCheck {
     private PropertyCheck() {}
 
     /**
-     * Checks a group's properties, and throws an {@link IllegalArgumentException} that names an invalid one.
+     * Validates the properties of the application's member or of the store, and throws an
+     * {@link IllegalArgumentException} that names an invalid property.
      *
-     * @param isCustomized whether the application customizes the builder, possibly from its own properties under the
-     *     same prefix
+     * @param isCustomized whether the application customizes the member's builder. If so, unknown properties cause only
+     *     warnings, because the application may read them itself
      */
     static void run(Group group, RaftProperties properties, Environment environment, boolean isCustomized) {
         checkNames(group, environment, isCustomized ? List.of() : critical(properties));
@@ -74,8 +75,8 @@ final class PropertyCheck {
                             Bindable.of(RaftProperties.class),
                             new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
         } catch (BindException e) {
-            // Ignore other failures. Spring has already bound the properties, so they only mean that the application
-            // has its own converters.
+            // Handle only unknown properties. Spring has already bound the same properties successfully, so any other
+            // binding failure only means that the application uses custom converters, which this check lacks.
             if (e.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
 
                 unbound.getUnboundProperties().stream()
@@ -127,8 +128,9 @@ final class PropertyCheck {
     }
 
     /**
-     * Rejects an unknown property if it resembles a critical setting that is unset, and otherwise warns. Applications
-     * may keep their own properties under the prefix.
+     * Handles a property under Coracle's prefix that is not one of Coracle's settings. Throws if the name looks like a
+     * misspelling of a critical setting that is unset. Otherwise only logs a warning, because applications may keep
+     * their own properties under the prefix.
      */
     private static void checkUnknown(Group group, ConfigurationProperty property, List<Critical> settings) {
         int depth = ConfigurationPropertyName.of(group.prefix()).getNumberOfElements();
@@ -140,8 +142,8 @@ final class PropertyCheck {
                         text + "; correct or remove it, see " + group.nameOf(critical.setting()));
             }
         }
-        // Avoid duplicate warnings: the check of the application's prefix also covers the other names under the
-        // store's.
+        // The check of "coracle" also reports unknown names directly under "coracle.store". To avoid duplicate
+        // warnings, the store's check reports only unknown names that are nested inside one of its settings.
         if (group == Group.APPLICATION || StoreRequested.isSetting(property.getName())) {
             LogFactory.getLog(PropertyCheck.class).warn(text);
         }

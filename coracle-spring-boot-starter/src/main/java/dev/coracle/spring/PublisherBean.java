@@ -7,11 +7,12 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A bean that publishes the events of one topic from the transactional outbox, for the application's member or for all
- * groups of its host. It must not depend on the {@code Raft} or {@code RaftHost} bean, which is created after it.
+ * A bean that publishes the events of one topic to an external system (transactional outbox). It serves the
+ * application's Raft member, or all groups of the application's host. The bean must not depend on the {@code Raft} or
+ * {@code RaftHost} bean, because those are created later.
  *
- * <p>The bean is first called when all other beans exist, or when events have waited for 10 seconds. It is not called
- * after the context has begun to close.
+ * <p>Publishing starts when all other beans have been created, or earlier if events have been waiting for 10 seconds.
+ * It stops when the application context begins to close.
  *
  * @param <T> the event type of the topic
  */

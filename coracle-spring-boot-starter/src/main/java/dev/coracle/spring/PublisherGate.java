@@ -20,11 +20,11 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Delays calls to {@link PublisherBean}s until all beans exist, and stops them when the context begins to close.
- * Outside that period, a publisher may return normally without delivering anything, as {@code publishEvent} does if
- * there are no listeners.
+ * Delays calls to {@link PublisherBean}s until all beans exist, and stops calling them when the context begins to
+ * close. During startup and shutdown, a publisher could report success without delivering anything, which would lose
+ * events. For example, Spring's {@code publishEvent} returns normally if no listener is registered.
  *
- * <p>The initial wait is limited, because a bean that is being created may itself be waiting for an event.
+ * <p>The delay at startup is limited, because a bean that is being created may itself be waiting for an event.
  */
 final class PublisherGate
         implements ApplicationListener<ContextClosedEvent>, SmartInitializingSingleton, Ordered, DisposableBean {
@@ -32,19 +32,24 @@ final class PublisherGate
     private final CountDownLatch beansExist = new CountDownLatch(1);
     private volatile boolean closed;
 
-    /** How long publishers wait for the other beans. Zero once a wait has timed out. */
+    /**
+     * The maximum time that a call to a publisher waits for all beans to be created. Set to zero after the first wait,
+     * so that later calls are not delayed again.
+     */
     volatile Duration patience = Duration.ofSeconds(10);
 
     PublisherGate(ConfigurableApplicationContext context) {
-        // Register the listener directly. As a bean, it could not be created by another thread while the starting
-        // thread waits.
+        // Register EarlyEvents as an instance rather than as a bean. A bean would have to be created by the publisher's
+        // thread, which is impossible while the thread that starts the context is blocked waiting for an event.
         context.addApplicationListener(new EarlyEvents());
         this.context = context;
     }
 
     /**
-     * Wraps a publisher bean for the member or host. A batch that is unfinished when the context closes never
-     * completes. That needs no warning, because the member is about to stop and the next leader retries the batch.
+     * Wraps a publisher bean so that it is called only between the application's startup and shutdown.
+     *
+     * <p>If the context closes while a batch of events is being published, the returned stage never completes. This is
+     * harmless, because the member is about to stop and the next leader publishes the batch again.
      */
     <T> Publisher<T> guard(Publisher<T> bean) {
         return new Publisher<>() {
@@ -74,8 +79,8 @@ final class PublisherGate
     }
 
     /**
-     * Opens the gate. By now Spring has registered the {@code @EventListener} methods, and has not started the
-     * lifecycle beans yet.
+     * Allows calls to the publisher beans. At this point, Spring has registered all {@code @EventListener} methods, but
+     * has not started the lifecycle beans yet.
      */
     @Override
     public void afterSingletonsInstantiated() {
@@ -84,13 +89,16 @@ final class PublisherGate
 
     @Override
     public void onApplicationEvent(ContextClosedEvent event) {
-        // Ignore the events of child contexts, such as that of a management server.
+        // Ignore the closing of a child context, such as the management server's context.
         if (event.getApplicationContext().equals(context)) {
             destroy();
         }
     }
 
-    /** Returns the highest precedence, so that the gate closes before the application's listeners release anything. */
+    /**
+     * Returns the highest precedence, so that publishing stops before the application's own shutdown listeners release
+     * any resources that the publishers need.
+     */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -101,7 +109,10 @@ final class PublisherGate
         return false;
     }
 
-    /** Closes the gate. This also releases the publishers' threads if the application fails to start. */
+    /**
+     * Stops all further calls to the publisher beans. If the application fails to start, this also unblocks the threads
+     * that are waiting to publish.
+     */
     @Override
     public void destroy() {
         closed = true;

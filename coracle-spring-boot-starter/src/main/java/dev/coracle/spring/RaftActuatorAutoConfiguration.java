@@ -107,8 +107,9 @@ class RaftActuatorAutoConfiguration {
     }
 
     /**
-     * Configures the member's metrics, which Spring Boot binds to the application's registry. It is skipped if the
-     * application has its own {@link StorageObserver}, since a member takes only one.
+     * Configures the member's metrics, which Spring Boot binds to the application's registry. This configuration is
+     * skipped if the application has its own {@link StorageObserver}, because the metrics need an observer and a member
+     * supports only one.
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)
@@ -122,7 +123,8 @@ class RaftActuatorAutoConfiguration {
         @Bean
         RaftMetrics coracleMetrics(
                 Raft<?, ?, ?> raft, MemberObserver coracleMemberObserver, ObjectProvider<StoreMember> store) {
-            // Prometheus needs the same tag keys on all meters of a name.
+            // If the process also runs a store member, tag the application's meters too, because Prometheus requires
+            // the same tag keys on all meters with the same name.
             boolean hasTwoGroups = store.stream().anyMatch(member -> member.raft() != null);
             return new RaftMetrics(
                     raft, coracleMemberObserver, hasTwoGroups ? tagsOf(Group.APPLICATION) : Tags.empty());

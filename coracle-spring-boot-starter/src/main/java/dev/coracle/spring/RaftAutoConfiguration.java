@@ -23,12 +23,12 @@ import org.springframework.context.support.AbstractApplicationContext;
 import org.springframework.core.env.Environment;
 
 /**
- * Auto-configuration that starts a member to replicate the application's {@link StateMachine} bean, and provides the
- * member as a {@link Raft} bean.
+ * Auto-configuration that starts a Raft member to replicate the application's {@link StateMachine} bean, and provides
+ * the member as a {@link Raft} bean.
  *
- * <p>The member starts when its bean is created: after the state machine and its dependencies, and before the beans
- * that use the member and the web server. It stops when the bean is destroyed: after the web server has handled its
- * last request, and after the beans that use the member.
+ * <p>The member starts after the state machine bean has been created, and before the web server and any beans that use
+ * the member. It stops in the reverse order, after the web server has handled its last request and those beans have
+ * been destroyed.
  */
 @AutoConfiguration
 @ConditionalOnSingleCandidate(StateMachine.class)
@@ -50,7 +50,7 @@ public class RaftAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    @SuppressWarnings("unchecked") // The bean types were checked where it matters, for the codecs.
+    @SuppressWarnings("unchecked") // Safe: Codecs has checked the generic types.
     Raft<?, ?, ?> raft(
             StateMachine<?, ?> machine,
             RaftProperties properties,

@@ -20,23 +20,27 @@ import org.springframework.web.bind.annotation.ControllerAdvice;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 
 /**
- * Turns a {@link RaftException} from a controller into a problem detail (RFC 9457) that tells the caller whether to retry. The
- * application's own exception handlers take precedence.
+ * Turns a {@link RaftException} from a controller into a problem detail (RFC 9457) that tells the caller whether to
+ * retry. The application's own exception handlers take precedence.
  *
- * <p>The exception's message is meant for operators and may contain members' addresses, so it is only logged. The reason for
- * which the application refused a command is returned to the caller.
+ * <p>The exception's message is meant for operators and may contain members' addresses, so it is logged but not sent to
+ * the caller. Only if the application itself refused a command does the response include the reason.
  */
 @ControllerAdvice
 @Order(Ordered.LOWEST_PRECEDENCE)
 class RaftExceptionAdvice {
-    /** The value of the Retry-After header. An election takes a second or two with the default settings. */
+    /**
+     * The value of the Retry-After header. It is short because the usual cause is a leader election, which takes a
+     * second or two with the default settings.
+     */
     private static final String RETRY_AFTER_SECONDS = "1";
 
     private static final long LOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * Matches the message of a query that threw or hung. Members report that as a refusal, and only the message
-     * distinguishes it from a refusal by the application.
+     * Matches the error message of a query that threw an exception, hung or is not supported. Members report these
+     * server errors with the same exception type as a deliberate refusal by the application, so only the message
+     * distinguishes them.
      */
     private static final Pattern BROKEN_QUERY = Pattern.compile(
             "the query (threw: |.*, so it is not repeated at another member)|the state machine does not support client queries");
@@ -50,11 +54,12 @@ class RaftExceptionAdvice {
     private final Map<RaftException.Kind, Long> loggedNanos = new EnumMap<>(RaftException.Kind.class);
 
     /**
-     * Builds the response for an exception from a controller.
+     * Builds the HTTP response for an exception from a controller.
      *
      * @param thrown the outermost exception
-     * @param failure the first {@code RaftException} in its chain of causes
-     * @throws Exception {@code thrown}, if the application has wrapped the failure in an exception with a meaning of its own
+     * @param failure the first {@code RaftException} in the chain of causes of {@code thrown}
+     * @throws Exception rethrows {@code thrown} if the application has wrapped {@code failure} in its own exception, so
+     *     that the application's exception determines the response
      */
     @ExceptionHandler(RaftException.class)
     ResponseEntity<ProblemDetail> answer(Exception thrown, RaftException failure) throws Exception {
@@ -64,7 +69,8 @@ class RaftExceptionAdvice {
         ProblemDetail problem = report(failure);
         problem.setProperty("kind", failure.kind());
         problem.setProperty("certainty", failure.certainty());
-        // Without an explicit content type, a browser that accepts no JSON would get another status.
+        // Set the content type explicitly. Otherwise, content negotiation would fail for a browser that does not accept
+        // JSON, and the response would get a different status code.
         ResponseEntity.BodyBuilder answer =
                 ResponseEntity.status(problem.getStatus()).contentType(MediaType.APPLICATION_PROBLEM_JSON);
         if (failure.certainty() == RaftException.Certainty.RETRY) {
@@ -73,7 +79,10 @@ class RaftExceptionAdvice {
         return answer.body(problem);
     }
 
-    /** Responds with 400 to an invalid idempotency key, unless the application has wrapped the exception. */
+    /**
+     * Responds with status 400 to an invalid idempotency key. If the application has wrapped the failure in its own
+     * exception, that exception is rethrown instead.
+     */
     @ExceptionHandler(Once.InvalidKeyException.class)
     ResponseEntity<ProblemDetail> answerKey(Exception thrown, Once.InvalidKeyException failure) throws Exception {
         return unlessWrapped(thrown, failure, badRequest(failure));

@@ -107,7 +107,8 @@ public class RaftHostAutoConfiguration {
     }
 
     /**
-     * Emulates in-memory mode, since a host always needs files. The temporary directory is deleted when the host stops.
+     * Starts a host in a temporary directory, which is deleted when the host stops. This emulates in-memory mode, which
+     * hosts do not support.
      */
     private static RaftHost startInTemporaryDirectory(RaftHostBuilder builder)
             throws IOException, StartException, StorageException {
@@ -124,8 +125,8 @@ public class RaftHostAutoConfiguration {
     }
 
     /**
-     * Runs the state machine bean as a group of the host. Its {@code Raft} bean replaces that of
-     * {@link RaftAutoConfiguration}.
+     * Runs the application's state machine bean as one of the host's Raft groups. The host's replica is provided as the
+     * {@code Raft} bean, instead of the standalone member that {@link RaftAutoConfiguration} would start.
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnSingleCandidate(StateMachine.class)
@@ -134,7 +135,7 @@ public class RaftHostAutoConfiguration {
         private static final String SUBJECT = "the replica of the state machine";
 
         @Bean
-        @SuppressWarnings("unchecked") // The bean types were checked where it matters, for the codecs.
+        @SuppressWarnings("unchecked") // Safe: Codecs has checked the generic types.
         MachineGroup coracleMachineGroup(
                 StateMachine<?, ?> machine, RaftProperties properties, ConfigurableListableBeanFactory beans) {
             try {
@@ -150,7 +151,8 @@ public class RaftHostAutoConfiguration {
             }
         }
 
-        // No destroy method: the host closes the replica, after handing over the leadership of all groups together.
+        // Spring must not close the replica. The host closes it at shutdown, after it has transferred the leadership of
+        // all its groups concurrently.
         @Bean(destroyMethod = "")
         @Lazy(false)
         Raft<?, ?, ?> raft(RaftHost host, MachineGroup group, HostProperties properties) throws InterruptedException {

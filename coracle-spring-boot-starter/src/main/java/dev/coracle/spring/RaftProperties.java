@@ -248,8 +248,8 @@ record RaftProperties(
     }
 
     /**
-     * Applies the relevant properties to the builder of a host client. Its errors name the builder's methods, not the
-     * properties.
+     * Applies the relevant properties to the builder of a {@link HostClient}. If a value is invalid, the exception
+     * names the builder method rather than the Spring property.
      */
     void applyTo(HostClient.Builder builder) {
         builder.addresses(clientAddresses());
@@ -268,8 +268,8 @@ record RaftProperties(
     }
 
     /**
-     * The methods of a member's or a host's builder that determine how it bootstraps or joins a cluster when it has no
-     * data.
+     * References to the builder methods that determine how a node without data bootstraps or joins a cluster. They let
+     * the same code configure both a member's builder and a host's builder.
      */
     record Modes(
             LongConsumer id,
@@ -289,7 +289,9 @@ record RaftProperties(
                     group.nameOf("founders") + ": " + founders + " must not be given with " + group.nameOf("members")
                             + " or " + group.nameOf("bootstrap") + ", which also say how a member without data begins");
         }
-        // Spring cannot unset a map, so ignore the members from a shared file if this is a test or if join is set.
+        // The "members" property may come from a shared configuration file, and Spring offers no way to unset a map.
+        // Therefore ignore it if "join" is set, or in a test that overrides the configuration to run in memory on a
+        // random port.
         boolean isTestOnAnyPort =
                 inMemory && dataDirectory != null && raftAddress != null && raftAddress.endsWith(":0");
         if (members == null) {

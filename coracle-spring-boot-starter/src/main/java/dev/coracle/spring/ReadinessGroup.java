@@ -11,8 +11,9 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 
 /**
- * Adds Coracle's health indicators to the readiness probe, unless the application configures that health group itself.
- * It sets properties because those are the same in Spring Boot 3 and 4, and the classes are not.
+ * Adds Coracle's health indicators to the readiness probe, unless the application configures the readiness health group
+ * itself. It does so by setting properties rather than through the Actuator API, because the API classes differ between
+ * Spring Boot 3 and 4.
  */
 final class ReadinessGroup implements BeanFactoryPostProcessor {
     private static final String GROUP = "management.endpoint.health.group.readiness";
@@ -31,8 +32,9 @@ final class ReadinessGroup implements BeanFactoryPostProcessor {
                         .isBound()) {
             return;
         }
-        // Set the details and statuses explicitly. Unlike the built-in probe, a configured group would inherit the
-        // endpoint's.
+        // Set the group's visibility of details and its status mapping explicitly, so that it behaves like Spring's
+        // built-in probe. A group that is defined by properties would otherwise inherit those settings from the health
+        // endpoint.
         Map<String, Object> group = Map.of(
                 GROUP + ".include",
                 "readinessState," + String.join(",", indicators),

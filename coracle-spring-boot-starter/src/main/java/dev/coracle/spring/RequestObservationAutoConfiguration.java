@@ -25,8 +25,8 @@ class RequestObservationAutoConfiguration {
     }
 
     /**
-     * An observer that looks up the registry only when all beans exist. The registry depends on the member through its
-     * meters, and the member needs this observer.
+     * A request observer that looks up the {@link ObservationRegistry} only after all beans exist. This breaks a
+     * dependency cycle: the Raft member needs the observer, and the registry depends on the member through its meters.
      */
     static final class LateObserver implements RequestObserver, SmartInitializingSingleton {
         private final ObjectProvider<ObservationRegistry> registries;

@@ -10,16 +10,19 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * Reads the number of shards of each type from the properties below a prefix. An environment variable cannot express case or
- * hyphens, so both are ignored unless they distinguish two types.
+ * Reads the number of shards of each group type or entity type from Spring properties of the form
+ * {@code PREFIX.typeName}.
+ *
+ * <p>Environment variables cannot express letter case or hyphens. Type names are therefore matched without regard to
+ * case and hyphens, unless two types differ only in those.
  */
 final class ShardCounts {
     private ShardCounts() {}
 
     /**
-     * Returns the numbers by the types' exact names.
+     * Returns the configured number of shards for each type, keyed by the type's exact name.
      *
-     * @throws IllegalArgumentException if a property names no type, or a number is less than 1
+     * @throws IllegalArgumentException if a property matches no type, or a number is less than 1
      */
     static Map<String, Integer> read(Environment environment, String prefix, String kindOfBean, List<String> types) {
         Binder binder = Binder.get(environment);
@@ -32,8 +35,8 @@ final class ShardCounts {
                                 .orElseThrow(() -> new IllegalArgumentException(prefix + "." + key + ": " + count
                                         + " must name the type of " + kindOfBean + " bean, which is one of " + types)),
                         count));
-        // Also look up each type by name, since only then does Spring find a variable such as
-        // ..._ENTITY_SHARDS_ORDER_LINES.
+        // Also bind each type's property by its full name. Binding the whole map does not find environment variables
+        // for type names with several words, such as CORACLE_HOST_ENTITY_SHARDS_ORDER_LINES.
         for (String type : types) {
             if (similar(type, types).size() == 1) {
                 String key = type.toLowerCase(Locale.ROOT).replaceAll("[._]", "-");
@@ -48,7 +51,10 @@ final class ShardCounts {
         return counts;
     }
 
-    /** Returns the type that a property's key names. */
+    /**
+     * Returns the type name that matches a property key, preferring an exact match. The result is empty if no name or
+     * several names match.
+     */
     static Optional<String> typeOf(String key, List<String> types) {
         List<String> matches = types.contains(key) ? List.of(key) : similar(key, types);
         return matches.size() == 1 ? Optional.of(matches.get(0)) : Optional.empty();

@@ -32,8 +32,11 @@ record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor 
     }
 
     /**
-     * Returns the {@code Shards} type for a shard set. The type arguments come from the only {@code GroupType} bean, or
-     * the one named like the set, because the types' own names are not known this early.
+     * Returns the generic type of the {@code Shards} bean for the named set of shards.
+     *
+     * <p>The type arguments are copied from the definition of a {@code GroupType} bean: either the only such bean, or
+     * the one whose bean name equals the set's name. {@code GroupType.name()} cannot be used for the match, because
+     * beans must not be instantiated this early.
      */
     private static ResolvableType typeOf(String set, ConfigurableListableBeanFactory beans) {
         String[] names = beans.getBeanNamesForType(GroupType.class, true, false);
@@ -49,7 +52,10 @@ record ShardsBeans(Environment environment) implements BeanFactoryPostProcessor 
         return ResolvableType.forClass(Shards.class);
     }
 
-    /** Returns the client of a shard set. The host's startup has already checked that its type exists. */
+    /**
+     * Returns the client for the named set of shards. A matching {@code GroupType} bean must exist, because the host's
+     * startup has already checked that.
+     */
     private static Shards<?, ?> shards(String set, ConfigurableListableBeanFactory beans) {
         List<GroupType<?, ?, ?>> types = beans.getBeanProvider(GroupType.class).stream()
                 .<GroupType<?, ?, ?>>map(each -> each)

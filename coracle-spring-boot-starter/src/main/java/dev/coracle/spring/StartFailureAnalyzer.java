@@ -5,8 +5,8 @@ import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
 /**
- * Reports a failed start of the member as a short message instead of a stack trace, unless the failure has a further
- * cause.
+ * Reports a failed start of the Raft member as a short message instead of a stack trace. If the reported failure has an
+ * underlying cause, Spring prints the full stack trace as usual.
  */
 final class StartFailureAnalyzer extends AbstractFailureAnalyzer<MemberNotStartedException> {
     @Override

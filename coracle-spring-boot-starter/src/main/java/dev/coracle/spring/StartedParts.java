@@ -6,10 +6,10 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * Describes which components the starter has created. Members, hosts and stores that the application defines itself do
- * not count.
+ * Describes which components the starter has created. Members, hosts and stores that the application defines as its own
+ * beans are not included.
  *
- * @param machine whether the state machine bean runs, either in the member or on the host
+ * @param machine whether the application's state machine bean runs, either in a standalone member or on the host
  */
 record StartedParts(boolean member, boolean host, boolean machine, boolean client, boolean store) {
     static StartedParts of(ConfigurableListableBeanFactory beans) {

@@ -21,7 +21,7 @@ import org.springframework.web.bind.annotation.RequestHeader;
  * under {@code /store}, and also at the root if the application has no member of its own. The class is not final, so
  * that aspects can proxy it.
  */
-@SuppressWarnings("removal") // A WebEndpoint gets no headers, which the CSRF check needs.
+@SuppressWarnings("removal") // Not a WebEndpoint: the CSRF check needs request headers.
 @RestControllerEndpoint(id = "coracle")
 class StatusEndpoint {
     private static final String STORE = "/{store:store}";
@@ -42,7 +42,8 @@ class StatusEndpoint {
     StatusEndpoint(@Nullable StatusPage ofApplication, @Nullable StorePage store, Environment environment) {
         this.ofApplication = ofApplication;
         this.store = store;
-        // Require explicit access: exposing "*" must not be enough to let visitors remove members or release locks.
+        // Enable the page's actions only if access is explicitly set to "unrestricted". Merely exposing all Actuator
+        // endpoints with "*" must not let visitors remove members or release locks.
         readOnly = !"unrestricted".equalsIgnoreCase(environment.getProperty("management.endpoint.coracle.access"));
     }
 

@@ -64,8 +64,8 @@ class StoreActuatorAutoConfiguration {
     }
 
     /**
-     * Configures the store's status page, if the application exposes the endpoint. An application with its own member
-     * already has that endpoint.
+     * Configures the Actuator endpoint for the store's status page, if the application exposes it. If the application
+     * also runs its own Raft member, that member's endpoint serves the store's page instead.
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication

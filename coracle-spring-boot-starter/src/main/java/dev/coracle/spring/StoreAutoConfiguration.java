@@ -25,12 +25,15 @@ import org.springframework.core.env.Environment;
 import org.springframework.scheduling.TaskScheduler;
 
 /**
- * Auto-configuration that provides a {@code Store} bean from the {@code coracle.store.*} properties. It starts a
- * member, or connects to remote members if {@code client.addresses} is set. With {@code coracle.host.enabled} and no
- * address, the store is a group of the host. The store opens before the beans that use it, and closes after them and
- * after all executors and schedulers.
+ * Auto-configuration that provides a {@code Store} bean from the {@code coracle.store.*} properties. By default, it
+ * starts a store member in this process. If {@code client.addresses} is set, it connects to remote members instead. If
+ * {@code coracle.host.enabled} is true and the store has no address, the store runs as a group of the application's
+ * host.
  *
- * <p>The store's member is not a bean, and does not use the beans that configure the application's own member.
+ * <p>The store opens before the beans that use it, and closes after those beans and after all executors and schedulers.
+ *
+ * <p>The store's Raft member is not exposed as a bean. Beans that configure the application's own member, such as
+ * listeners and customizers, do not apply to it.
  */
 @AutoConfiguration
 @Conditional(StoreRequested.class)
@@ -84,7 +87,8 @@ public class StoreAutoConfiguration {
                 RaftProperties.set(own.processName(), builder::processName);
                 RaftProperties.set(properties.requestTimeout(), builder::requestTimeout);
                 if (onHost) {
-                    // Depend on the host, so that it stops only after the store has released its locks.
+                    // Make the store bean depend on the host, so that Spring stops the host only after the store has
+                    // released its locks.
                     for (String name : beans.getBeanNamesForType(RaftHost.class)) {
                         beans.registerDependentBean(name, BEAN);
                     }
@@ -112,8 +116,8 @@ public class StoreAutoConfiguration {
     }
 
     /**
-     * Makes Spring destroy a bean after all executors and schedulers. Those may wait for their tasks, which still need
-     * to hold and release their locks.
+     * Makes Spring destroy the named bean only after all executors and schedulers have shut down. While they shut down,
+     * their running tasks may still hold locks and need to release them.
      */
     static void closeAfterExecutors(String bean, ConfigurableListableBeanFactory beans) {
         for (Class<?> type : List.of(Executor.class, TaskScheduler.class)) {
@@ -124,8 +128,8 @@ public class StoreAutoConfiguration {
     }
 
     /**
-     * Fails the startup if a store is configured but its module is missing. Otherwise an instance that is meant to be a
-     * member would run without being one.
+     * Fails the startup if store properties are set but {@code coracle-store} is not on the class path. Otherwise, the
+     * application would start normally without becoming a member of the store's cluster.
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingClass(StoreRequested.STORE_CLASS)

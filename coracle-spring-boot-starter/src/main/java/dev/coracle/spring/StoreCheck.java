@@ -8,11 +8,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
-/** Rejects store properties that contradict each other or those of the application's own member. */
+/**
+ * Rejects {@code coracle.store.*} properties that contradict each other, or that conflict with the properties of the
+ * application's own Raft member.
+ */
 final class StoreCheck {
     private static final String ADDRESSES = Group.STORE.nameOf(RaftProperties.Client.ADDRESSES);
 
-    /** The settings that a store on a host has of its own. It takes all others from the host. */
+    /**
+     * The store settings that may be set if the store runs as a group of a host. All other settings come from the
+     * host's configuration.
+     */
     private static final Set<String> OF_GROUP = Set.of(
             "enabled",
             "leaseTtl",
@@ -26,7 +32,8 @@ final class StoreCheck {
     private StoreCheck() {}
 
     /**
-     * Rejects the properties that a store on a host would ignore. An ignored data directory would look like lost data.
+     * Rejects the store properties that have no effect if the store runs as a group of a host. For example, if the
+     * store's own data directory were silently ignored, its data would appear to be lost.
      */
     static void runOnHost(Environment environment) {
         StoreRequested.given(environment)
@@ -70,14 +77,15 @@ final class StoreCheck {
     }
 
     /**
-     * Warns if {@code coracle.in-memory} is set but the store has a data directory, since that property does not apply
-     * to the store.
+     * Logs a warning if {@code coracle.in-memory} is set but the store still writes to its data directory. The store
+     * has a separate property, {@code coracle.store.in-memory}, which is easy to overlook.
      */
     static void warnOfDisk(RaftProperties store, Environment environment) {
         String ofApplication = Group.APPLICATION.nameOf("inMemory");
         String ofStore = Group.STORE.nameOf("inMemory");
         Binder binder = Binder.get(environment);
-        // Read it as a string, so that a malformed value cannot fail a startup that does not otherwise need it.
+        // Bind the in-memory flag as a string rather than a boolean, so that a malformed value cannot fail the startup
+        // of an application that does not otherwise use the property.
         if (store.dataDirectory() != null
                 && binder.bind(ofApplication, String.class).orElse("").matches("(?i)true|on|yes|1")
                 && !binder.bind(ofStore, String.class).isBound()) {
@@ -93,8 +101,9 @@ final class StoreCheck {
     }
 
     /**
-     * Rejects the main member properties in a client. Other member properties are allowed, since they may come from a
-     * file that all instances share.
+     * Rejects properties that configure a store member, such as its address and data directory, if the store is
+     * configured as a client. Less important member properties are tolerated, because they may come from a file that
+     * members and clients share.
      */
     private static void checkConnected(RaftProperties store) {
         String rule = "must not be given with " + ADDRESSES

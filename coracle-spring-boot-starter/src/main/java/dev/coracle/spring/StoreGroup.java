@@ -4,13 +4,13 @@ import dev.coracle.GroupType;
 import java.util.Optional;
 
 /**
- * Supplies the store's group type to the host. It refers to no class of {@code coracle-store}, which may not be on the
- * class path.
+ * Supplies the store's group type to the host. This interface mentions no class of {@code coracle-store}, so that it
+ * can be loaded even if that optional module is missing.
  */
 interface StoreGroup {
     /**
-     * Returns the store's group type, whose name is also the group's. Empty if the store has its own address, or
-     * connects to remote members.
+     * Returns the group type with which the host runs the store; the group is named after the type. The result is empty
+     * if the store does not run on the host, because it has its own address or connects to remote members.
      *
      * @throws IllegalArgumentException if a property is invalid
      */

@@ -13,13 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ShedLock {@code LockProvider} that keeps its locks in a {@link Store}. A lock is the key {@code shedlock:name},
- * whose value begins with the holder's host name. It is held for {@code lockAtMostFor} even if its process dies, and
- * does not depend on the hosts' wall clocks. A restart of the store's members can extend it by up to five minutes, plus
- * the duration of the restart.
+ * A ShedLock {@code LockProvider} that keeps its locks in a {@link Store}. Each lock is stored under the key
+ * {@code shedlock:name}, with a value that begins with the holder's host name.
  *
- * <p>If the store does not respond, locking throws a {@link LockException} and the task does not run. Unlocking then
- * also throws a {@code LockException}. In both cases the lock may stay held for {@code lockAtMostFor}.
+ * <p>If the holder's process dies, the lock stays held until {@code lockAtMostFor} has passed. The expiry does not
+ * depend on any machine's wall clock. A restart of the store's members can delay it by up to five minutes, plus the
+ * duration of the restart.
+ *
+ * <p>If the store does not respond, locking throws a {@link LockException} and the task does not run. Unlocking also
+ * throws a {@code LockException} if the store does not respond. In both cases, the lock may stay held for
+ * {@code lockAtMostFor}.
  */
 public final class StoreLockProvider implements ExtensibleLockProvider, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLockProvider.class);
@@ -46,9 +49,11 @@ public final class StoreLockProvider implements ExtensibleLockProvider, AutoClos
     }
 
     /**
-     * Stops granting locks, waits up to five seconds for running tasks to release theirs, and then waits for any
-     * releases in progress. Call this method before closing the store. For a bean, Spring does that after it has shut
-     * down its schedulers.
+     * Stops granting locks, and waits up to five seconds for running tasks to finish. It then waits for any unlock
+     * requests that are still in flight.
+     *
+     * <p>Call this method before closing the store. If the provider is a bean, Spring calls this method automatically
+     * after shutting down its schedulers.
      */
     @Override
     public void close() {

@@ -40,8 +40,8 @@ class StoreLocksAutoConfiguration {
         }
 
         /**
-         * Closes every {@link StoreLockProvider}, including the application's own, after the schedulers have
-         * interrupted their tasks, so that it can wait for their releases.
+         * Makes Spring close every {@link StoreLockProvider} bean, including the application's own, only after the
+         * schedulers have shut down. The provider can then wait for the interrupted tasks to release their locks.
          */
         @Bean
         static BeanPostProcessor coracleLockProviderOrder(ConfigurableListableBeanFactory beans) {

@@ -5,15 +5,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the store's member. As a plain {@code Raft} bean, it would be mistaken for the application's member.
+ * A holder for the store's Raft member. The member is not a {@code Raft} bean itself, because it would be mistaken for
+ * the application's own member.
  *
- * @param raft the member; null in a client, and for a host's replica, whose health is part of the host's
+ * @param raft the member, or null if this process is only a client or the store runs on a host, which has its own
+ *     health check
  * @param hosted whether the store is a group of this process's host
  */
 record StoreMember(@Nullable Raft<?, ?, ?> raft, boolean hosted) {
     /**
-     * Returns the member's health. A process without a member is always up, since neither restarting it nor routing
-     * traffic away from it would repair the cluster.
+     * Returns the health of the store's member. If this process has no store member of its own, the result is always
+     * up, even if the store's cluster is down. Restarting this process or routing traffic away from it would not repair
+     * the cluster.
      */
     MemberHealth health() {
         return raft == null

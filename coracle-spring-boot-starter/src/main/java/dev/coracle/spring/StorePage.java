@@ -4,10 +4,14 @@ import dev.coracle.metrics.StatusPage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supplies the store's status page. It refers to no class of {@code coracle-store}, which may not be on the class path.
+ * Supplies the store's status page. This interface mentions no class of {@code coracle-store}, so that it can be loaded
+ * even if that optional module is missing.
  */
 interface StorePage {
-    /** Returns the page of the store's member or its host, or null if this process is only a client. */
+    /**
+     * Returns the status page of the member or host that runs the store, or null if this process is only a client of
+     * the store.
+     */
     @Nullable
     StatusPage current();
 }

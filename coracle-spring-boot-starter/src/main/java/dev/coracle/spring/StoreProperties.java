@@ -18,7 +18,8 @@ record StoreProperties(
     static final String PREFIX = RaftProperties.PREFIX + ".store";
 
     /**
-     * Binds the properties of a member or a client a second time, under the store's prefix.
+     * Declares that the {@code coracle.*} properties of a member or client also exist under {@code coracle.store.*},
+     * where they configure the store.
      *
      * @param store Member or client of a store, which provides locks, elections, maps and counters.
      */

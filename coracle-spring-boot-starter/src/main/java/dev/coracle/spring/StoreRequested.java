@@ -14,8 +14,8 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
 /**
- * A condition that matches if any store property is set. Other names under the store's prefix are assumed to belong to
- * the application.
+ * A condition that matches if any of the store's settings is set under {@code coracle.store}. Unknown properties under
+ * that prefix are ignored, because they may belong to the application.
  */
 final class StoreRequested implements Condition {
     static final String STORE_CLASS = "dev.coracle.store.Store";
@@ -23,8 +23,8 @@ final class StoreRequested implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
         Environment environment = context.getEnvironment();
-        // Without the module, consider only addresses: nothing else shows the intent clearly enough to fail the
-        // startup.
+        // If coracle-store is not on the class path, a match makes the startup fail. In that case, check only the
+        // address properties, because only they show beyond doubt that the application wants a store.
         Stream<String> settings = ClassUtils.isPresent(STORE_CLASS, context.getClassLoader())
                 ? settings()
                 : Stream.of("raftAddress", RaftProperties.Client.ADDRESSES);

@@ -23,11 +23,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Acquires, extends and releases the key of a ShedLock lock for one run of a task.
+ * Acquires, extends and releases a ShedLock lock, which is a key in the store, for one run of a scheduled task.
  *
- * <p>A write with an unknown outcome may be applied at any later time. A condition on the create revision prevents it
- * from changing another run's lock. The value ends in a counter that rises with each write, which prevents it from
- * undoing a later write of this run.
+ * <p>A write that has timed out may still be applied later, so each write is conditional. It requires the key's create
+ * revision to be unchanged, so that it cannot affect the lock of another run. An update also requires the stored value
+ * to have a lower write counter than the new value, so that it cannot overwrite a later update from this run.
  */
 final class TaskLock {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLockProvider.class);
@@ -78,7 +78,10 @@ final class TaskLock {
         }
     }
 
-    /** Makes one attempt to release a lock that may have been acquired although its task will not run. */
+    /**
+     * Tries once to delete the lock after an acquisition has failed with an unknown outcome. The task will not run, but
+     * the store may have granted the lock anyway.
+     */
     private void withdraw(ByteString value) {
         var unused = keys.txn(Op.when(Compare.value(span, value)).then(Op.delete(span)));
     }
@@ -111,8 +114,9 @@ final class TaskLock {
     }
 
     /**
-     * A lock whose write the store has confirmed. Its durations count from when the write was sent, since the store
-     * starts counting later.
+     * A ShedLock lock that the store has granted. Its {@code lockAtMostFor} and {@code lockAtLeastFor} are measured
+     * from when the request was sent. The store starts its own timer later, so the lock never expires in the store
+     * before it expires locally.
      */
     private final class Held extends AbstractSimpleLock {
         private final long createRevision;
@@ -125,7 +129,8 @@ final class TaskLock {
         }
 
         /**
-         * Returns this lock, or empty if the confirmation took so long that another process may hold the lock by now.
+         * Returns this lock if it is still valid. Returns empty if the store's response arrived only after
+         * {@code lockAtMostFor} had passed, because another process may hold the lock by now.
          */
         Optional<SimpleLock> ifInTime() {
             if (isPositive(restOf(lockConfiguration.getLockAtMostFor()))) {
@@ -142,8 +147,8 @@ final class TaskLock {
         protected Optional<SimpleLock> doExtend(LockConfiguration times) {
             Duration atMostFor = atMostFor(times);
             long nowNanos = nanoTime.getAsLong();
-            // Check the time locally: the store may keep the key a little longer, but ShedLock's contract ends the lock
-            // on time.
+            // Check with the local clock that the lock has not expired. The store may keep the key slightly longer, but
+            // ShedLock requires that an expired lock cannot be extended.
             Optional<SimpleLock> extended = isPositive(restOf(lockConfiguration.getLockAtMostFor()))
                             && run("extend", keepFor(atMostFor)).succeeded()
                     ? new Held(times, createRevision, nowNanos).ifInTime()

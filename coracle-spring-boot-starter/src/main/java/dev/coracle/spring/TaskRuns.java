@@ -7,10 +7,13 @@ import java.util.concurrent.TimeUnit;
  * Counts the task runs that are acquiring, holding or releasing a ShedLock lock, so that a shutdown can wait for them.
  */
 final class TaskRuns {
-    /** The number of active runs. Guarded by {@code this}, like the fields below. */
+    /**
+     * The number of task runs that are acquiring, holding or releasing a lock. This field and the following ones are
+     * guarded by {@code this}.
+     */
     private long runs;
 
-    /** The number of runs that are releasing their lock. Each release ends within the request timeout. */
+    /** The number of task runs whose unlock request is in flight. Each such request ends within the request timeout. */
     private long releases;
 
     private boolean closed;
@@ -44,8 +47,8 @@ final class TaskRuns {
     }
 
     /**
-     * Refuses new runs, waits up to the given time for the active ones, and then for the releases in progress. Returns
-     * the number of runs that remain.
+     * Refuses new task runs, and waits up to the given time for the active runs to end. Then waits for any unlock
+     * requests that are still in flight. Returns the number of runs that are still active.
      */
     synchronized long close(Duration patience) throws InterruptedException {
         closed = true;

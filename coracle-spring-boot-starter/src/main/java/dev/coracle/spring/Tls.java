@@ -50,10 +50,10 @@ final class Tls {
     }
 
     /**
-     * Returns key and trust managers for a bundle, which are updated when the bundle is reloaded.
+     * Returns key and trust managers for an SSL bundle, which are updated when the bundle is reloaded.
      *
-     * @throws IllegalArgumentException if the bundle lacks a key store or a trust store. Without its own trust store,
-     *     it would accept any certificate from an authority that the JVM trusts.
+     * @throws IllegalArgumentException if the bundle lacks a key store or a trust store. A trust store is required
+     *     because the JVM's default would accept any certificate from a public authority
      */
     private static TlsManagers of(Group group, String name, SslBundles bundles) {
         SslManagerBundle first = managers(group, name, bundles.getBundle(name));
@@ -65,7 +65,8 @@ final class Tls {
                     SslManagerBundle next = managers(group, name, bundle);
                     tls.update(next.getKeyManagers(), next.getTrustManagers());
                 } catch (IllegalArgumentException | IllegalStateException e) {
-                    // Only log the error, since throwing would keep the update from the bundle's other users.
+                    // Log the error instead of throwing, because an exception would prevent other users of this SSL
+                    // bundle from receiving the update.
                     LoggerFactory.getLogger(Tls.class)
                             .warn(
                                     "the update of SSL bundle {} is ignored; the previous certificates stay in use: {}",

@@ -23,8 +23,8 @@ record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, En
     private static final String FOR_HOST = "the starter runs no host; set coracle.host.enabled";
 
     /**
-     * If a bean of one of these types depends on a bean, the application is assumed to pass that bean to Coracle
-     * itself.
+     * The types of beans that use Coracle directly. If such a bean depends on another bean, the application presumably
+     * passes that other bean to Coracle itself, so it is not reported as unused.
      */
     private static final List<Class<?>> USERS = List.of(
             Raft.class,
@@ -105,8 +105,9 @@ record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, En
     }
 
     /**
-     * Returns whether a bean may match a command or result type. With a client this is assumed, since its types are
-     * known only where it is injected.
+     * Returns whether the named codec or {@code CommandVersions} bean may be in use for the application's commands or
+     * results. If the application has a client, the result is always true, because a client's types are known only at
+     * its injection points.
      */
     private boolean fitsCommands(String name) {
         return parts.client() || (parts.machine() && new Codecs(beans, machine()).takes(name));

@@ -13,7 +13,10 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.core.env.Environment;
 
-/** Finds the properties that are set but have no effect, except those of a component that is explicitly disabled. */
+/**
+ * Finds the {@code coracle.*} properties that are set but have no effect. Properties of a component that is explicitly
+ * disabled are not reported.
+ */
 record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory beans, Environment environment) {
     private static final Set<String> OF_CLIENT = Set.of(
             "client", "ssl", "clusterName", "applicationName", "requestTimeout", "maxEntryBytes", "maxPendingBytes");
@@ -30,7 +33,10 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
             "maxEffectBytes",
             "acceptCodecShape");
 
-    /** Returns one warning per reason, each listing the affected properties. */
+    /**
+     * Returns warnings about the properties that have no effect. Properties that are ineffective for the same reason
+     * are listed in one warning.
+     */
     List<String> warnings() {
         Map<String, List<String>> byReason = new LinkedHashMap<>();
         if (!StartedParts.isTurnedOff(RaftProperties.PREFIX, environment)) {
@@ -50,9 +56,10 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
     }
 
     /**
-     * Adds the ineffective properties under a prefix to {@code byReason}.
+     * Finds the properties under a prefix that are set but have no effect, and adds their names to {@code byReason}.
      *
-     * @param reasons returns the end of the warning for a setting, or the empty string if the setting has an effect
+     * @param reasons returns the text that explains why a setting has no effect, or the empty string if the setting has
+     *     an effect
      */
     private void collect(
             String prefix, Class<?> settings, UnaryOperator<String> reasons, Map<String, List<String>> byReason) {
@@ -106,7 +113,8 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
 
     private String ofHost(String setting) {
         if (!parts.host()) {
-            // Do not warn about "enabled": with the application's own RaftHost bean, it still adds health and metrics.
+            // Do not warn about coracle.host.enabled. Even if the application defines its own RaftHost bean, that
+            // property still enables the host's health indicator and metrics.
             return setting.equals("enabled")
                     ? ""
                     : ": the starter runs no host. That needs coracle.host.enabled, and no RaftHost bean";

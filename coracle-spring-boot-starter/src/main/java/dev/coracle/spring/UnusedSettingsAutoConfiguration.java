@@ -9,8 +9,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
 /**
- * Logs warnings for properties and beans that have no effect. They do not fail the startup, since existing applications
- * may have them.
+ * Logs warnings for Coracle properties and beans that have no effect. These are only warnings, so that existing
+ * applications with such settings keep starting.
  */
 @AutoConfiguration
 class UnusedSettingsAutoConfiguration {
