@@ -224,8 +224,8 @@ public final class GroupRestore {
 
     private List<String> runOne(OnlineRestoreClient restore, String itsType, List<Boolean> wanted) throws IOException {
         List<String> groups = List.of(Objects.requireNonNull(name));
-        GroupDeclaration declared =
-                new GroupDeclaration(groups.get(0), 0, new ImmutableGroupProperties(itsType, ClusterKindMatcher.NONE, false), 0);
+        GroupDeclaration declared = new GroupDeclaration(
+                groups.get(0), 0, new ImmutableGroupProperties(itsType, ClusterKindMatcher.NONE, false), 0);
         restore.run(
                 new RestoreStep.Request(List.of(declared), groups, replaces),
                 Objects.requireNonNull(backup),

@@ -3,15 +3,15 @@ package dev.coracle;
 import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.hosts.replicas.HostLocalGroupClient;
-import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.membership.RemoveMemberTask;
@@ -487,7 +487,8 @@ public final class RaftHost implements AutoCloseable {
         }
         CatalogueState catalogue = readCatalogue();
         HostBackupHeader head = selection.headOf(catalogue);
-        List<CatalogueGroupRecord> rows = head.groups().stream().map(catalogue::require).toList();
+        List<CatalogueGroupRecord> rows =
+                head.groups().stream().map(catalogue::require).toList();
         boolean placed = rows.stream().anyMatch(row -> row.assignment() != null);
         boolean connected = host.replicas().hasEffects() && !selection.isSingle();
         if (!placed && (!connected || rows.size() == 1)) {

@@ -9,9 +9,9 @@ import dev.coracle.internal.backup.HostBackupRestorer;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
@@ -64,7 +64,8 @@ public final class StoppedHost implements AutoCloseable {
      */
     public static final class Source {
         private interface Addition {
-            void to(HostBackupRestorer restore, World world, HostBackupRestorer.Options options) throws IOException, StartException;
+            void to(HostBackupRestorer restore, World world, HostBackupRestorer.Options options)
+                    throws IOException, StartException;
         }
 
         private final Addition addition;

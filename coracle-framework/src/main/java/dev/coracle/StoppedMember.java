@@ -3,9 +3,9 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
+import dev.coracle.internal.backup.BackupDigestRangeFinder;
 import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.GroupBackupFormat;
-import dev.coracle.internal.backup.BackupDigestRangeFinder;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.backup.RestoredRevisionLimiter;
@@ -152,7 +152,8 @@ public final class StoppedMember implements AutoCloseable {
         Disk disk = world.disk();
         if (ClusterIdentityFile.read(disk, path) == null) {
             throw new StartException(
-                    StartException.Kind.NO_DATA, path + " holds no member: there is no file " + ClusterIdentityFile.NAME);
+                    StartException.Kind.NO_DATA,
+                    path + " holds no member: there is no file " + ClusterIdentityFile.NAME);
         }
         DataDirectory directory = lock(disk, path, logStore);
         LogStore log = null;
@@ -455,7 +456,10 @@ public final class StoppedMember implements AutoCloseable {
         if (current.floor().covers(CompatibilityVersion.EFFECTS)) {
             long term = Math.max(recovered.hardState().term(), last.term()) + 1;
             commit(List.of(new Entry(
-                    term, last.index() + 1, EntryType.NORMAL, new EffectLogEntry.Release(current.clusterId()).encode())));
+                    term,
+                    last.index() + 1,
+                    EntryType.NORMAL,
+                    new EffectLogEntry.Release(current.clusterId()).encode())));
         }
     }
 

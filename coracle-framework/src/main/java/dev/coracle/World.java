@@ -2,8 +2,8 @@ package dev.coracle;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.world.GrpcNetworkFactory;
-import dev.coracle.internal.world.SystemClockSource;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
+import dev.coracle.internal.world.SystemClockSource;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Disk;
 import dev.coracle.node.FileDisk;
@@ -365,7 +365,12 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      * application code with the caller's context class loader.
      */
     public static World real() {
-        return new World(new SystemClockSource(), new FileDisk(), new SecureRandom(), new PlatformThreadWorkerFactory(), new GrpcNetworkFactory());
+        return new World(
+                new SystemClockSource(),
+                new FileDisk(),
+                new SecureRandom(),
+                new PlatformThreadWorkerFactory(),
+                new GrpcNetworkFactory());
     }
 
     /** Returns the wall-clock time in milliseconds since the epoch. Consensus does not depend on this time. */

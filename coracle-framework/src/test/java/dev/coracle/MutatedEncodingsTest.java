@@ -124,10 +124,14 @@ class MutatedEncodingsTest {
         ByteWriter ticket = new ByteWriter();
         new JoinTicket(0x77, 3, 1, peers(), "store").write(ticket);
         mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> JoinTicket.read(new ByteReader(bytes)));
-        mutate(mutations, LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")), ROUNDS, bytes -> {
-            Failure failure = LeaderTaskCodec.readFailure(new ByteReader(bytes));
-            return failure == null ? "a result" : failure;
-        });
+        mutate(
+                mutations,
+                LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 2, "node 2 leads")),
+                ROUNDS,
+                bytes -> {
+                    Failure failure = LeaderTaskCodec.readFailure(new ByteReader(bytes));
+                    return failure == null ? "a result" : failure;
+                });
         mutate(
                 mutations,
                 new ByteWriter().bool(true).int64(5_000).toByteArray(),

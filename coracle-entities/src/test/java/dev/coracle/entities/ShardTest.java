@@ -203,7 +203,8 @@ class ShardTest {
                         0,
                         ShardMetadata.NONE.progress(),
                         List.of(new Batch.Write(
-                                RowKeys.state("ann"), RowValueFormats.STATE.encode(new RowValueFormats.State(1, later)))),
+                                RowKeys.state("ann"),
+                                RowValueFormats.STATE.encode(new RowValueFormats.State(1, later)))),
                         List.of(),
                         List.of()),
                 log);

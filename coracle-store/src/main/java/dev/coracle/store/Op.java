@@ -1,8 +1,8 @@
 package dev.coracle.store;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.store.internal.model.StoreRequestValidator;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -14,15 +14,15 @@ import dev.coracle.node.StorageException;
 import dev.coracle.store.internal.client.RemoteStoreConnection;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.TracedCall;
-import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.facade.DefaultProcessNameProvider;
+import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.HostedStoreConnection;
-import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.HostedStoreService;
+import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.StoreStateMachine;
-import dev.coracle.store.internal.model.StructureKeyNaming;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -201,7 +201,10 @@ public interface Store extends AutoCloseable {
                 World actual,
                 Supplier<CompletableFuture<?>> roleCheck) {
             String name = Objects.requireNonNullElseGet(
-                    processName, () -> world == null ? DefaultProcessNameProvider.ofThisProcess() : DefaultProcessNameProvider.UNNAMED);
+                    processName,
+                    () -> world == null
+                            ? DefaultProcessNameProvider.ofThisProcess()
+                            : DefaultProcessNameProvider.UNNAMED);
             return new DefaultStore(cluster, actual, leaseTtl, requestTimeout, name, roleCheck, observer);
         }
     }

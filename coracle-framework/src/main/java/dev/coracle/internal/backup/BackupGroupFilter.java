@@ -1,7 +1,7 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;

@@ -4,9 +4,9 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,8 +47,9 @@ final class BackupPartTracker implements AutoCloseable {
         @Nullable
         CatalogueReplicaRecord in(CatalogueState catalogue) {
             CatalogueGroupRecord row = catalogue.group(group);
-            CatalogueReplicaRecord replica =
-                    row == null || row.clusterId() != clusterId ? null : row.replicaOn(CatalogueReplicaRecord.hostOf(memberId));
+            CatalogueReplicaRecord replica = row == null || row.clusterId() != clusterId
+                    ? null
+                    : row.replicaOn(CatalogueReplicaRecord.hostOf(memberId));
             return replica != null && replica.memberId() == memberId ? replica : null;
         }
     }

@@ -1,8 +1,8 @@
 package dev.coracle.internal.backup;
 
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -91,7 +91,15 @@ public final class GroupBackupFormat {
         try {
             write(
                     new BackupHeader(
-                            0, "", 0, 0, "", new SnapshotMetadata(0, 0, ConfState.EMPTY), 0, 0, ClusterKindMatcher.NONE),
+                            0,
+                            "",
+                            0,
+                            0,
+                            "",
+                            new SnapshotMetadata(0, 0, ConfState.EMPTY),
+                            0,
+                            0,
+                            ClusterKindMatcher.NONE),
                     InputStream.nullInputStream(),
                     sink -> {},
                     out);

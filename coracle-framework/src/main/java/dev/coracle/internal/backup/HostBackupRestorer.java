@@ -7,12 +7,12 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIds;
@@ -96,7 +96,8 @@ public final class HostBackupRestorer {
     }
 
     /** Adds a single group with its {@link GroupBackupFormat}. */
-    public void addGroup(String name, ImmutableGroupProperties traits, InputStream backup, Options wanted) throws StartException {
+    public void addGroup(String name, ImmutableGroupProperties traits, InputStream backup, Options wanted)
+            throws StartException {
         declare(new GroupDeclaration(name, 0, traits, 0));
         add(name, backup, wanted);
     }
@@ -144,7 +145,8 @@ public final class HostBackupRestorer {
                 Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
                 GroupBackupFormat.Reader reader = first;
                 for (Map.Entry<String, InputStream> next : streams.entrySet()) {
-                    CatalogueGroupRecord row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
+                    CatalogueGroupRecord row =
+                            Objects.requireNonNull(catalogue.state().group(next.getKey()));
                     try {
                         Options wanted = Objects.requireNonNull(options.get(row.name()));
                         RestoredLogSummary restored = writer.restore(
@@ -210,8 +212,9 @@ public final class HostBackupRestorer {
         long clusterId = ClusterIds.restored(world.random().nextLong());
         directory.setAwaitsVote(false);
         directory.setFounder(false);
-        directory.setClusterFile(RestoredLogSummary.clusterFile(origin, clusterId, origin.clusterName(), id, ClusterKindMatcher.HOST)
-                .withFloor(required));
+        directory.setClusterFile(
+                RestoredLogSummary.clusterFile(origin, clusterId, origin.clusterName(), id, ClusterKindMatcher.HOST)
+                        .withFloor(required));
     }
 
     private void requireGroups() throws StartException {
@@ -265,7 +268,8 @@ public final class HostBackupRestorer {
             RestoredLogSummary.Snapshots store = RestoredLogSummary.Snapshots.of(snapshots, log);
             RestoredLogSummary restored =
                     group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
-            VerifiedDigestIndexFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
+            VerifiedDigestIndexFile.ofReplica(world.disk(), files.directoryOf(key))
+                    .replace(agreed.range());
             EntryId last = found(
                     log, restored.last(), reader.head(), Bytes.EMPTY, CompatibilityVersion.ofHosts(traits.onDisk()));
             if (small != null) {

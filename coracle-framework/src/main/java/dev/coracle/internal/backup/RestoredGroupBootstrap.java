@@ -58,7 +58,10 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
      * @throws StartException if the backup does not match the group's type
      */
     public RestoredLogSummary fill(
-            GroupBackupFormat.Reader reader, String group, ImmutableGroupProperties traits, RestoredLogSummary.Snapshots snapshots)
+            GroupBackupFormat.Reader reader,
+            String group,
+            ImmutableGroupProperties traits,
+            RestoredLogSummary.Snapshots snapshots)
             throws IOException, StartException, StorageException {
         RestoredLogSummary restored = RestoredLogSummary.fill(reader, id, this::alone, snapshots, log);
         String kind = reader.head().kind();
@@ -100,7 +103,8 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
      * Appends an entry that lets a restored group publish its events immediately. Does nothing if the group does not
      * use effects.
      */
-    public void release(RestoredLogSummary restored, EntryId last, long clusterId) throws IOException, StorageException {
+    public void release(RestoredLogSummary restored, EntryId last, long clusterId)
+            throws IOException, StorageException {
         if (restored.required().covers(CompatibilityVersion.EFFECTS)) {
             log.accept(new Entry(
                     last.term(), last.index() + 1, EntryType.NORMAL, new EffectLogEntry.Release(clusterId).encode()));

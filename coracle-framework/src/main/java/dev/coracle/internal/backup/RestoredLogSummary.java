@@ -114,7 +114,8 @@ public record RestoredLogSummary(
     }
 
     /** Returns the cluster file for the only member of a new cluster, at the address recorded in a backup. */
-    public static ClusterIdentityFile clusterFile(BackupHeader head, long clusterId, String name, long member, String runs) {
+    public static ClusterIdentityFile clusterFile(
+            BackupHeader head, long clusterId, String name, long member, String runs) {
         return new ClusterIdentityFile(
                         Dialect.NATIVE,
                         clusterId,

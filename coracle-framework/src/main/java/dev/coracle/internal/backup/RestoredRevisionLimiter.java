@@ -79,7 +79,8 @@ public final class RestoredRevisionLimiter {
      * Returns a new limiter if the hosted group is a key-value store and the restore should keep its revision numbers
      * small. Returns null otherwise.
      */
-    public static @Nullable RestoredRevisionLimiter ifWanted(StoreRevisions revisions, ImmutableGroupProperties traits) {
+    public static @Nullable RestoredRevisionLimiter ifWanted(
+            StoreRevisions revisions, ImmutableGroupProperties traits) {
         return revisions == StoreRevisions.SMALL && traits.kind().equals(ClusterKindMatcher.STORE)
                 ? new RestoredRevisionLimiter(ClusterKindMatcher.STORE)
                 : null;

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class CatalogueGroupMap extends AbstractMap<String, CatalogueGroupRecord> {
     private static final int BUCKETS = 256;
 
-    static final CatalogueGroupMap EMPTY = new CatalogueGroupMap(Collections.nCopies(BUCKETS, Map.of()), 0, ReplicaCountsByHost.EMPTY);
+    static final CatalogueGroupMap EMPTY =
+            new CatalogueGroupMap(Collections.nCopies(BUCKETS, Map.of()), 0, ReplicaCountsByHost.EMPTY);
 
     private final List<Map<String, CatalogueGroupRecord>> buckets;
     private final int size;
@@ -54,7 +55,8 @@ public final class CatalogueGroupMap extends AbstractMap<String, CatalogueGroupR
         return new CatalogueGroupMap(next, size + put.size() - removed.size(), census.with(removed, List.copyOf(put)));
     }
 
-    private static Map<String, CatalogueGroupRecord> writable(List<Map<String, CatalogueGroupRecord>> next, CatalogueGroupRecord row) {
+    private static Map<String, CatalogueGroupRecord> writable(
+            List<Map<String, CatalogueGroupRecord>> next, CatalogueGroupRecord row) {
         int index = bucketOf(row.name());
         next.set(index, new HashMap<>(next.get(index)));
         return next.get(index);

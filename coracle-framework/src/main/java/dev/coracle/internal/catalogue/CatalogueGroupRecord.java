@@ -157,7 +157,8 @@ public record CatalogueGroupRecord(
         return named;
     }
 
-    CatalogueGroupRecord with(int newAdditions, List<CatalogueReplicaRecord> newReplicas, @Nullable ReplicaAssignment newAssignment) {
+    CatalogueGroupRecord with(
+            int newAdditions, List<CatalogueReplicaRecord> newReplicas, @Nullable ReplicaAssignment newAssignment) {
         RestoreSourceReplica kept =
                 seed != null && newReplicas.stream().anyMatch(replica -> replica.key() == seed.key()) ? seed : null;
         return new CatalogueGroupRecord(
@@ -165,7 +166,8 @@ public record CatalogueGroupRecord(
     }
 
     CatalogueGroupRecord declared() {
-        return new CatalogueGroupRecord(id, name, traits, clusterId, firstMembers, additions, replicas, assignment, false, seed);
+        return new CatalogueGroupRecord(
+                id, name, traits, clusterId, firstMembers, additions, replicas, assignment, false, seed);
     }
 
     /**

@@ -122,7 +122,8 @@ public record CatalogueState(
     /** Returns the reduced state that is sent to clients. See {@link CatalogueGroupRecord#forClients}. */
     public CatalogueState forClients() {
         CatalogueGroupMap rows = CatalogueGroupMap.EMPTY.with(
-                List.of(), groups.values().stream().map(CatalogueGroupRecord::forClients).toList());
+                List.of(),
+                groups.values().stream().map(CatalogueGroupRecord::forClients).toList());
         return new CatalogueState(hosts, rows, shards, nextGroup, nextKey, false, DeletedGroupRecords.NONE);
     }
 

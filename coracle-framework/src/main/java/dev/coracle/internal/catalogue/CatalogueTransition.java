@@ -51,7 +51,10 @@ final class CatalogueTransition {
      * in {@code adopted}, which were created at run time, are now declared.
      */
     CatalogueState declare(
-            List<GroupDeclaration> missing, long seed, Map<String, GroupHostLayout> layouts, List<CatalogueGroupRecord> adopted) {
+            List<GroupDeclaration> missing,
+            long seed,
+            Map<String, GroupHostLayout> layouts,
+            List<CatalogueGroupRecord> adopted) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
         before.values().forEach(row -> clusterIds.add(row.clusterId()));
         missing.forEach(declared -> add(declared, seed, layouts, clusterIds, false));
@@ -105,7 +108,8 @@ final class CatalogueTransition {
             ReplicaAssignment assignment =
                     arranged == null ? null : arranged.assignment().withoutTarget();
             first.forEach(host -> replicas.add(new CatalogueReplicaRecord(host, nextKey++, false)));
-            put(new CatalogueGroupRecord(id, name, declared.traits(), clusterId, first, 0, replicas, assignment, created, null));
+            put(new CatalogueGroupRecord(
+                    id, name, declared.traits(), clusterId, first, 0, replicas, assignment, created, null));
         }
     }
 
@@ -167,7 +171,8 @@ final class CatalogueTransition {
                 founding.clusterId(),
                 List.of(),
                 founding.additions(),
-                List.of(new CatalogueReplicaRecord(founding.memberId(), founding.seed().key(), false)),
+                List.of(new CatalogueReplicaRecord(
+                        founding.memberId(), founding.seed().key(), false)),
                 replicas == 0
                         ? null
                         : new ReplicaAssignment(replicas, Math.min(replicas, hosts.size()), founding.host(), 0),
@@ -225,7 +230,10 @@ final class CatalogueTransition {
      * marked as leaving the group. Replicas whose keys are in {@code forgottenKeys} have already left, and are omitted.
      */
     private CatalogueGroupRecord placed(
-            CatalogueGroupRecord row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {
+            CatalogueGroupRecord row,
+            List<Long> wanted,
+            Set<Long> forgottenKeys,
+            @Nullable ReplicaAssignment assignment) {
         List<CatalogueReplicaRecord> replicas = new ArrayList<>();
         List<Long> emptyHosts = new ArrayList<>(wanted);
         for (CatalogueReplicaRecord replica : row.replicas()) {

@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  *     remembered so that the declaration does not recreate them.
  */
 public record DeletedGroupRecords(SortedMap<String, PendingGroupDeletion> pending, SortedSet<String> declared) {
-    static final DeletedGroupRecords NONE = new DeletedGroupRecords(Collections.emptySortedMap(), Collections.emptySortedSet());
+    static final DeletedGroupRecords NONE =
+            new DeletedGroupRecords(Collections.emptySortedMap(), Collections.emptySortedSet());
 
     /**
      * Returns the hosts for which the deletion of a group or shard set is waiting, or an empty list if the name is

@@ -141,7 +141,8 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
                     "groups: " + before.groups().size() + " exist and " + added + " more are declared, but a host runs"
                             + " at most " + CatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
         } else if (refusal == null && before.hosts().isEmpty()) {
-            refusal = "no voter has an id of at most " + CatalogueReplicaRecord.MAX_HOST_ID + ", which a host needs to run groups";
+            refusal = "no voter has an id of at most " + CatalogueReplicaRecord.MAX_HOST_ID
+                    + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
             // If the planned placement is outdated, no group is created. The host then declares the missing groups
             // again.

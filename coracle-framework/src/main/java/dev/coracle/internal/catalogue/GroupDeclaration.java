@@ -33,6 +33,7 @@ public record GroupDeclaration(String name, int shards, ImmutableGroupProperties
     }
 
     public static GroupDeclaration read(ByteReader in) throws MalformedException {
-        return new GroupDeclaration(in.text("name"), in.int32("shards"), ImmutableGroupProperties.read(in), in.int32("since"));
+        return new GroupDeclaration(
+                in.text("name"), in.int32("shards"), ImmutableGroupProperties.read(in), in.int32("since"));
     }
 }

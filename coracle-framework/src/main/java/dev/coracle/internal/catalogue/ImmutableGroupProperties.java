@@ -27,7 +27,8 @@ public record ImmutableGroupProperties(String type, String kind, boolean onDisk)
             return "has the type \"" + type + "\", and is declared with \"" + declared.type + "\"";
         }
         if (!ClusterKindMatcher.match(kind, declared.kind)) {
-            return "is " + ClusterKindMatcher.describe(kind) + ", and is declared as " + ClusterKindMatcher.describe(declared.kind);
+            return "is " + ClusterKindMatcher.describe(kind) + ", and is declared as "
+                    + ClusterKindMatcher.describe(declared.kind);
         }
         return onDisk == declared.onDisk
                 ? null

@@ -34,7 +34,10 @@ final class CheckpointSink implements SnapshotStore.Sink {
     private boolean broken;
 
     private record Receiving(
-            DirectoryTree temporary, CheckpointFileList list, CheckpointFileExtractor unpacker, BackgroundFileSyncer sync) {}
+            DirectoryTree temporary,
+            CheckpointFileList list,
+            CheckpointFileExtractor unpacker,
+            BackgroundFileSyncer sync) {}
 
     private final OutputStream data = new OutputStream() {
         @Override

@@ -69,7 +69,8 @@ public final class BackupReceiver {
         return session.isPresent();
     }
 
-    private static void write(MemberAdminClient calls, Session session, String kind, OutputStream out) throws IOException {
+    private static void write(MemberAdminClient calls, Session session, String kind, OutputStream out)
+            throws IOException {
         try {
             GroupBackupFormat.write(session.head.withKind(kind), dataOf(calls, session), entries -> {}, out);
         } catch (StorageException e) {

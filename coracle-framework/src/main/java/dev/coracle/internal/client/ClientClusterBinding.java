@@ -43,8 +43,8 @@ public final class ClientClusterBinding {
     static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
-    private static final MemberList NO_MEMBERS =
-            new MemberList(RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, ClusterKindMatcher.NONE, 0, 0, false);
+    private static final MemberList NO_MEMBERS = new MemberList(
+            RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, ClusterKindMatcher.NONE, 0, 0, false);
 
     /** The member list that an address returned, together with the ID of the cluster that was called. */
     record MembersReply(long clusterId, String address, MemberList list) {

@@ -84,7 +84,8 @@ final class ClientLeaderSearch {
      *
      * @param suspects addresses that may be faulty; they are contacted last, in the given order
      */
-    static ClientLeaderSearch begin(ClientClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
+    static ClientLeaderSearch begin(
+            ClientClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
         ClientLeaderSearch search = new ClientLeaderSearch(cluster, goal);
         List<String> order = cluster.addresses();
         order.sort(Comparator.comparing(cluster::hasPendingCall).thenComparingInt(suspects::indexOf));

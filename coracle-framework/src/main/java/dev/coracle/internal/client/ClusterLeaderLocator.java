@@ -104,7 +104,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
     private void search() {
         long now = clock.nanoTime();
         if (peers.sender.hasStopped().getAsBoolean()
-                || now - lastSearchNanos < (searches.isEmpty() ? SEARCH_INTERVAL_NANOS : StaggeredFailoverCaller.STEP_NANOS)) {
+                || now - lastSearchNanos
+                        < (searches.isEmpty() ? SEARCH_INTERVAL_NANOS : StaggeredFailoverCaller.STEP_NANOS)) {
             return;
         }
         lastSearchNanos = now;

@@ -85,7 +85,8 @@ final class GroupLocationResolver {
      */
     private final List<String> suspects = new ArrayList<>();
 
-    GroupLocationResolver(ClientClusterBinding cluster, MonitoredPeerRegistry peers, Caller caller, World.Worker worker) {
+    GroupLocationResolver(
+            ClientClusterBinding cluster, MonitoredPeerRegistry peers, Caller caller, World.Worker worker) {
         this.cluster = cluster;
         this.peers = peers;
         this.caller = caller;

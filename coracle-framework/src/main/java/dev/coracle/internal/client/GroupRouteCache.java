@@ -5,15 +5,15 @@ import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.World;
 import dev.coracle.internal.base.ClusterKindMatcher;
-import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.CodecTaskQueue;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RequestSubmitterContext;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RequestTraceFactory;
@@ -54,7 +54,11 @@ public final class GroupRouteCache {
         private final PendingRequestTracker requests;
         private final CommandVersionGate gate;
 
-        private Group(ClientGroupLocator locator, RemoteRequestRouter route, PendingRequestTracker requests, CommandVersionGate gate) {
+        private Group(
+                ClientGroupLocator locator,
+                RemoteRequestRouter route,
+                PendingRequestTracker requests,
+                CommandVersionGate gate) {
             this.locator = locator;
             this.route = route;
             this.requests = requests;
@@ -151,7 +155,8 @@ public final class GroupRouteCache {
      * group type.
      */
     PendingRequestTracker forOperator(CatalogueGroupRecord row) {
-        ExpectedGroupDescriptor any = new ExpectedGroupDescriptor(row.name(), row.traits().type(), ClusterKindMatcher.NONE, "", 0);
+        ExpectedGroupDescriptor any =
+                new ExpectedGroupDescriptor(row.name(), row.traits().type(), ClusterKindMatcher.NONE, "", 0);
         synchronized (groups) {
             return current(any, 0, RequestTraceFactory.NONE, known -> known.precedes(row)).requests;
         }
@@ -181,7 +186,8 @@ public final class GroupRouteCache {
     }
 
     private Group group(String name, GroupTypeSettings<?, ?, ?> type, String set, int shards) {
-        ExpectedGroupDescriptor expected = new ExpectedGroupDescriptor(name, type.name(), type.template().kind, set, shards);
+        ExpectedGroupDescriptor expected =
+                new ExpectedGroupDescriptor(name, type.name(), type.template().kind, set, shards);
         RequestTraceFactory traces = new RequestTraceFactory(type.template().requestObserverOr(observer), name);
         synchronized (groups) {
             return current(expected, type.template().maxEntryBytes, traces, known -> false);

@@ -1,15 +1,15 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.backup.GroupCatalogueResponse;
-import dev.coracle.internal.backup.ConsistentBackup;
-import dev.coracle.internal.backup.BackupHostGateway;
-import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.backup.BackupGroupFilter;
+import dev.coracle.internal.backup.BackupHostGateway;
+import dev.coracle.internal.backup.ConsistentBackup;
+import dev.coracle.internal.backup.ConsistentBackupRequest;
+import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;

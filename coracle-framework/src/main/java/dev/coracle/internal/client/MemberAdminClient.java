@@ -94,7 +94,11 @@ public final class MemberAdminClient {
     private volatile boolean closed;
 
     public MemberAdminClient(
-            ClientClusterBinding cluster, Caller caller, World.Worker worker, RequestSubmitterContext origin, Duration timeout) {
+            ClientClusterBinding cluster,
+            Caller caller,
+            World.Worker worker,
+            RequestSubmitterContext origin,
+            Duration timeout) {
         this.cluster = cluster;
         this.caller = caller;
         this.worker = worker;

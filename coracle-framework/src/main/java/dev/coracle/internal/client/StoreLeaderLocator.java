@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
  * Locates the leader for a store's client. Delegates to one of two locators, depending on whether the cluster consists
  * of standalone members or of hosts.
  */
-record StoreLeaderLocator(ClientClusterBinding cluster, LeaderLocator members, LeaderLocator group) implements LeaderLocator {
+record StoreLeaderLocator(ClientClusterBinding cluster, LeaderLocator members, LeaderLocator group)
+        implements LeaderLocator {
     /** The store's group on hosts. Its name, type and kind are all the same string. */
-    static final ExpectedGroupDescriptor GROUP =
-            new ExpectedGroupDescriptor(ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, "", 0);
+    static final ExpectedGroupDescriptor GROUP = new ExpectedGroupDescriptor(
+            ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, "", 0);
 
     private boolean isHosted() {
         return cluster.kind().equals(ClusterKindMatcher.HOST);

@@ -92,7 +92,11 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     public QueryRunner(
-            StateMachine<C, R> machine, Codec<C> commands, LeaderRequestRouter route, RaftNodeHolder node, long electionNanos) {
+            StateMachine<C, R> machine,
+            Codec<C> commands,
+            LeaderRequestRouter route,
+            RaftNodeHolder node,
+            long electionNanos) {
         this.machine = machine;
         this.commands = commands;
         this.route = route;

@@ -61,8 +61,8 @@ final class DataSubdirectories {
             for (String name : List.of(logName, SNAPSHOTS, CheckpointDirectories.NAME)) {
                 disk.realPath(path.resolve(name));
             }
-            for (String name :
-                    List.of(ClusterIdentityFile.NAME, CodecSchemaFile.NAME, NodeStartHistory.NAME, logName + SYNCED_SUFFIX)) {
+            for (String name : List.of(
+                    ClusterIdentityFile.NAME, CodecSchemaFile.NAME, NodeStartHistory.NAME, logName + SYNCED_SUFFIX)) {
                 Path file = path.resolve(name);
                 if (disk.exists(disk.realPath(file)) && disk.attributes(file).kind() == Disk.Attributes.Kind.OTHER) {
                     LOG.warn("{} is a link, which the member may replace by a file: link only directories", file);
@@ -76,7 +76,8 @@ final class DataSubdirectories {
     long usableBytes() {
         try {
             long least = disk.usableSpace(path);
-            for (String name : withHostParts(logName, SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)) {
+            for (String name :
+                    withHostParts(logName, SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)) {
                 if (disk.exists(path.resolve(name))) {
                     least = Math.min(least, disk.usableSpace(path.resolve(name)));
                 }
@@ -151,7 +152,12 @@ final class DataSubdirectories {
         String suffix = LEFT + Long.toUnsignedString(id);
         List<String> files = List.of(NodeStartHistory.NAME, ClusterIdentityFile.NAME);
         for (String name : withHostParts(
-                WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, NodeStartHistory.NAME, ClusterIdentityFile.NAME)) {
+                WAL,
+                OTHER_LOG,
+                SNAPSHOTS,
+                CheckpointDirectories.NAME,
+                NodeStartHistory.NAME,
+                ClusterIdentityFile.NAME)) {
             Path from = path.resolve(name);
             try {
                 if (disk.exists(from)) {
@@ -178,8 +184,8 @@ final class DataSubdirectories {
     /** Returns the targets of those subdirectories that are symbolic links. */
     private List<Path> linkTargets() throws IOException {
         List<Path> targets = new ArrayList<>();
-        for (String name :
-                withHostParts(WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)) {
+        for (String name : withHostParts(
+                WAL, OTHER_LOG, SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)) {
             Path part = path.resolve(name);
             if (disk.exists(part) && disk.attributes(part).kind() == Disk.Attributes.Kind.OTHER) {
                 targets.add(disk.realPath(part));

@@ -3,10 +3,10 @@ package dev.coracle.internal.directory;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.NativeLogFormat;
@@ -40,7 +40,8 @@ public final class HostDirectoryReader {
     private final GroupCatalogue catalogue = new GroupCatalogue();
     private CompatibilityVersion required;
 
-    private HostDirectoryReader(Path directory, ClusterIdentityFile file, HostContents contents) throws StorageException {
+    private HostDirectoryReader(Path directory, ClusterIdentityFile file, HostContents contents)
+            throws StorageException {
         this.directory = directory;
         this.file = file;
         this.contents = contents;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.internal.backup.BackupSender;
-import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.backup.ConsistentBackupSender;
+import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;

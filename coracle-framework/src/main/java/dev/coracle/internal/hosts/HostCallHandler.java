@@ -5,10 +5,10 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
@@ -128,7 +128,9 @@ final class HostCallHandler {
     private long leaderHost(String group) {
         ReplicaSlot slot = replicas.slot(group);
         GroupEngine<?, ?, ?> running = slot == null ? null : slot.running();
-        return running == null ? 0 : CatalogueReplicaRecord.hostOf(running.node().leader());
+        return running == null
+                ? 0
+                : CatalogueReplicaRecord.hostOf(running.node().leader());
     }
 
     private void status(Responder responder) {

@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Lets a host take a consistent backup of its own groups, by acting as the only host from which the backup reads. */
-record LocalBackupHostGateway(PendingRequestTracker requests, long id, CatalogueEditor editor, ConsistentBackupSender cuts)
+record LocalBackupHostGateway(
+        PendingRequestTracker requests, long id, CatalogueEditor editor, ConsistentBackupSender cuts)
         implements BackupHostGateway {
     @Override
     public CatalogueState readCatalogue() throws IOException {

@@ -7,7 +7,8 @@ import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.status.PlacementStatusCodec;
 
 /** Handles the calls that report replica placement and that start, cancel or pause moves. */
-record PlacementCallHandler(ReplicaMoveCoordinator mover, MoveRequestHandler requests, HostPlacementInfoCollector survey) {
+record PlacementCallHandler(
+        ReplicaMoveCoordinator mover, MoveRequestHandler requests, HostPlacementInfoCollector survey) {
     void addTo(HostCallDispatcher table) {
         table.on(
                 CallKind.HOST_PROFILE,

@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -85,7 +85,8 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
         return first;
     }
 
-    private static ImmutableGroupProperties traitsOf(GroupTypeSettings<?, ?, ?> type, MemberConfiguration<?, ?, ?> replica) {
+    private static ImmutableGroupProperties traitsOf(
+            GroupTypeSettings<?, ?, ?> type, MemberConfiguration<?, ?, ?> replica) {
         return new ImmutableGroupProperties(type.name(), replica.kind, replica.isOnDisk());
     }
 

@@ -66,7 +66,8 @@ public final class InitialMemberIdCheck {
     }
 
     /** Starts asking the other initial members to confirm this node's ID. The calls are made on the worker thread. */
-    public static InitialMemberIdCheck begin(Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file) {
+    public static InitialMemberIdCheck begin(
+            Caller caller, World.Worker worker, Clock clock, ClusterIdentityFile file) {
         InitialMemberIdCheck check = new InitialMemberIdCheck(caller, worker, clock, file);
         worker.execute(check::round);
         return check;

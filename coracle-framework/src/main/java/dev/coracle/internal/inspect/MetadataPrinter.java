@@ -129,7 +129,8 @@ public final class MetadataPrinter {
                 ? ""
                 : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":"
                         + StringEscaper.quoted(file.clusterName()) + ",";
-        String kind = found.kind().equals(ClusterKindMatcher.NONE) ? "" : ",\"kind\":" + StringEscaper.quoted(found.kind());
+        String kind =
+                found.kind().equals(ClusterKindMatcher.NONE) ? "" : ",\"kind\":" + StringEscaper.quoted(found.kind());
         String groups = host == null || found.group() != null
                 ? ""
                 : host.groups().stream()

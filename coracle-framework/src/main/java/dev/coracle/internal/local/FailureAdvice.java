@@ -2,9 +2,9 @@ package dev.coracle.internal.local;
 
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.settings.ClusterLogEntryId;
+import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.StateDivergedException;
-import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Check;
 import java.io.IOException;

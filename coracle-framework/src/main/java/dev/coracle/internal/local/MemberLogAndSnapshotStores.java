@@ -42,8 +42,10 @@ public record MemberLogAndSnapshotStores(
     public static final long GROUP = 0;
 
     /** Returns the stores for a state machine that keeps its state on the heap. */
-    public static MemberLogAndSnapshotStores ofStreams(SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
-        return new MemberLogAndSnapshotStores(snapshots, snapshots, StateMachineSnapshotter.ofStreams(machine), log, () -> {});
+    public static MemberLogAndSnapshotStores ofStreams(
+            SnapshotStore snapshots, StateMachine<?, ?> machine, LogOpener log) {
+        return new MemberLogAndSnapshotStores(
+                snapshots, snapshots, StateMachineSnapshotter.ofStreams(machine), log, () -> {});
     }
 
     /** Returns the stores for a disk-based state machine whose files are under {@code directory}. */

@@ -79,7 +79,8 @@ public final class GroupCallDispatcher {
         try {
             dispatch(from, kind, request, responder);
         } catch (CommandRefusedException e) {
-            responder.answer(LeaderTaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+            responder.answer(
+                    LeaderTaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
         } catch (MalformedException | IllegalArgumentException e) {
             refuse(kind, e, responder);
         }

@@ -7,10 +7,10 @@ import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.request.LeaderMembershipPolicy;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.version.GroupVersions;
@@ -27,7 +27,8 @@ import java.util.random.RandomGenerator;
  */
 public interface GroupContext {
     /** The parts of a group's behavior that differ between Coracle's native protocol and the raft-rs protocol. */
-    record DialectRules(LogFormat format, LeaderMembershipPolicy leaderRules, ThirdPartyLeaderForwarder foreignLeaders) {}
+    record DialectRules(
+            LogFormat format, LeaderMembershipPolicy leaderRules, ThirdPartyLeaderForwarder foreignLeaders) {}
 
     GroupMemberIdentity identity();
 

@@ -33,8 +33,8 @@ import dev.coracle.internal.read.LocalReadService;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.MemberRequestRouter;
-import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.route.InProcessRpcCaller;
@@ -158,7 +158,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 settings.maxPendingBytes,
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout,
-                settings.isHost() ? RequestTraceFactory.NONE : new RequestTraceFactory(settings.requestObserver, settings.group));
+                settings.isHost()
+                        ? RequestTraceFactory.NONE
+                        : new RequestTraceFactory(settings.requestObserver, settings.group));
         gate = CommandVersionGate.ofMember(route, context.versionRaise(), context.versions());
         effects = new LeaderEffectServices(
                 settings,
@@ -223,7 +225,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 effects.changes,
                 worker,
                 timing);
-        RequestSenderContext sender = RequestSenderContext.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
+        RequestSenderContext sender =
+                RequestSenderContext.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
         queryRoute = new RemoteRequestRouter(
                 sender,

@@ -9,30 +9,30 @@ import dev.coracle.internal.effects.leader.ClockComparisonPeers;
 import dev.coracle.internal.effects.leader.ClockSkewLeaderTransfer;
 import dev.coracle.internal.effects.leader.ClockSkewMonitor;
 import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
-import dev.coracle.internal.effects.leader.GroupDeletionFence;
-import dev.coracle.internal.effects.leader.EffectDigestProposer;
+import dev.coracle.internal.effects.leader.DigestMismatchPoller;
 import dev.coracle.internal.effects.leader.DueTimerProposer;
 import dev.coracle.internal.effects.leader.EffectActivationPolicy;
 import dev.coracle.internal.effects.leader.EffectAdminRequestHandler;
-import dev.coracle.internal.effects.leader.OutboxBackpressureGate;
-import dev.coracle.internal.effects.leader.OutboxAndTimerProcessor;
+import dev.coracle.internal.effects.leader.EffectDigestProposer;
 import dev.coracle.internal.effects.leader.EffectMemoryLimits;
-import dev.coracle.internal.effects.leader.DigestMismatchPoller;
+import dev.coracle.internal.effects.leader.EffectProcessingThread;
 import dev.coracle.internal.effects.leader.EffectProposer;
 import dev.coracle.internal.effects.leader.EffectStatusReporter;
-import dev.coracle.internal.effects.leader.EffectProcessingThread;
 import dev.coracle.internal.effects.leader.EntryTimestampClock;
 import dev.coracle.internal.effects.leader.EventBatchSender;
-import dev.coracle.internal.effects.leader.IdempotencyKeyMemoryTracker;
+import dev.coracle.internal.effects.leader.GroupDeletionFence;
 import dev.coracle.internal.effects.leader.IdempotencyKeyExpirer;
+import dev.coracle.internal.effects.leader.IdempotencyKeyMemoryTracker;
 import dev.coracle.internal.effects.leader.IncomingMessageHandler;
-import dev.coracle.internal.effects.leader.MessageGapTracker;
 import dev.coracle.internal.effects.leader.InterGroupMessageSender;
+import dev.coracle.internal.effects.leader.MessageGapTracker;
+import dev.coracle.internal.effects.leader.MessageReceiptSynchronizer;
+import dev.coracle.internal.effects.leader.MessageRecipientSynchronizer;
+import dev.coracle.internal.effects.leader.OutboxAndTimerProcessor;
+import dev.coracle.internal.effects.leader.OutboxBackpressureGate;
 import dev.coracle.internal.effects.leader.OutboxDispatcher;
 import dev.coracle.internal.effects.leader.ProposalThrottle;
-import dev.coracle.internal.effects.leader.MessageRecipientSynchronizer;
 import dev.coracle.internal.effects.leader.RequiredVersionProposer;
-import dev.coracle.internal.effects.leader.MessageReceiptSynchronizer;
 import dev.coracle.internal.effects.leader.StateMachineLivenessProbe;
 import dev.coracle.internal.effects.state.EffectEntryApplier;
 import dev.coracle.internal.effects.state.EffectState;
@@ -41,8 +41,8 @@ import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.Membership;
+import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.version.CommandVersionGate;
 import java.util.List;
 import java.util.function.Supplier;
@@ -99,7 +99,8 @@ public final class LeaderEffectServices implements AutoCloseable {
                 state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
         EffectActivationPolicy beginPolicy = new EffectActivationPolicy(
                 rules, settings, identity, proposals, resources.timer, gate, context.versions(), version);
-        addresses = new MessageRecipientSynchronizer(state, context.recipients(), proposals, worker, identity.clusterId());
+        addresses =
+                new MessageRecipientSynchronizer(state, context.recipients(), proposals, worker, identity.clusterId());
         MessageGapTracker gaps = new MessageGapTracker(state, addresses, proposals);
         OutboxDispatcher dispatcher = new OutboxDispatcher(
                 state,
@@ -124,7 +125,8 @@ public final class LeaderEffectServices implements AutoCloseable {
                 new DueTimerProposer(state, closure, limits, pacer, proposals, worker),
                 version,
                 changes,
-                new EffectDigestProposer(state, settings.deciding() != null, settings.applicationVersion, proposals, worker),
+                new EffectDigestProposer(
+                        state, settings.deciding() != null, settings.applicationVersion, proposals, worker),
                 new IdempotencyKeyExpirer(state, proposals, worker),
                 proposals,
                 worker);
@@ -168,11 +170,12 @@ public final class LeaderEffectServices implements AutoCloseable {
                 settings,
                 context.dialect().format(),
                 proposals);
-        MessageReceiptSynchronizer receipts = new MessageReceiptSynchronizer(state, addresses, proposals, work::readyTerm);
+        MessageReceiptSynchronizer receipts =
+                new MessageReceiptSynchronizer(state, addresses, proposals, work::readyTerm);
         intake = new IncomingMessageHandler<>(
                 settings, state, beginPolicy, addresses, receipts, closure, limits, pacer, report, proposals);
-        control =
-                new EffectAdminRequestHandler(state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
+        control = new EffectAdminRequestHandler(
+                state, report, beginPolicy, gaps, closure, proposals, this::wake, identity.clusterId());
         IdempotencyKeyMemoryTracker keyAccounting = new IdempotencyKeyMemoryTracker(limits, worker, resources.timing);
         state.onUnrecorded(work::wake);
         state.onChange(growthBytes -> {

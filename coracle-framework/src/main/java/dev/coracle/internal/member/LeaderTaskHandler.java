@@ -38,12 +38,12 @@ import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.request.FetchResultSchemaTask;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.LongPollResponseCallback;
 import dev.coracle.internal.request.MemberRequestRouter;
 import dev.coracle.internal.request.RequestDeadlineWatchdog;
 import dev.coracle.internal.request.SessionCommandCallback;
-import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -259,7 +259,8 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     }
 
     /** Sends a task's outcome to its remote caller. */
-    private final class EncodingReply<T extends @Nullable Object> implements SessionCommandCallback<T>, LongPollResponseCallback {
+    private final class EncodingReply<T extends @Nullable Object>
+            implements SessionCommandCallback<T>, LongPollResponseCallback {
         private final LeaderTask<T> task;
         private final long deadlineNanos;
         private final Responder responder;

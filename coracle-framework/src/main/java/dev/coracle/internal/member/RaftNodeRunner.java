@@ -13,9 +13,9 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.EffectStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
@@ -112,7 +112,8 @@ final class RaftNodeRunner {
 
     @SuppressWarnings("ReferenceEquality") // Another failure may have stopped the node first.
     private void onFailure(Throwable cause) {
-        if (cause instanceof RestoreException && cause.getCause() instanceof EffectStateHandler.MismatchException mismatch) {
+        if (cause instanceof RestoreException
+                && cause.getCause() instanceof EffectStateHandler.MismatchException mismatch) {
             lifecycle.fail(mismatch);
             return;
         }

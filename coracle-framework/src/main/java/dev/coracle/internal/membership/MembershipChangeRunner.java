@@ -198,7 +198,8 @@ public final class MembershipChangeRunner {
     private void check(VoterChange change, long checkDeadlineNanos, Reply<List<Long>> proven) {
         Reply<VoidResult> next = ReplyCallbacks.onDone(
                 proven,
-                possible -> new NewVoterQuorumCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven).begin());
+                possible -> new NewVoterQuorumCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven)
+                        .begin());
         local.rules()
                 .checkRelease(
                         VoterChange.without(change.losing(), goal.unawaited()), change.voters(), deadlineNanos, next);

@@ -62,7 +62,9 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
 
     @Override
     public boolean needsConfirmation(ClusterIdentityFile file) {
-        return file.state() == ClusterIdentityFile.State.NEW && file.firstMembers().size() > 1 && !file.knowsAllFounders();
+        return file.state() == ClusterIdentityFile.State.NEW
+                && file.firstMembers().size() > 1
+                && !file.knowsAllFounders();
     }
 
     @Override

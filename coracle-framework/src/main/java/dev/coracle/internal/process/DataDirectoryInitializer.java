@@ -87,15 +87,17 @@ final class DataDirectoryInitializer {
                             + " is set. Is the volume mounted? Unset it for the first start of a new node");
         }
         if (directory.holdsAnyLog()) {
-            throw new StorageException("there is a log in " + directory.path() + " and no file " + ClusterIdentityFile.NAME
-                    + " that identifies its owner. Put that file back if it was moved; otherwise give the node an empty"
-                    + " directory");
+            throw new StorageException(
+                    "there is a log in " + directory.path() + " and no file " + ClusterIdentityFile.NAME
+                            + " that identifies its owner. Put that file back if it was moved; otherwise give the node an empty"
+                            + " directory");
         }
         if (directory.holdsSnapshot() && !(settings.mode instanceof MemberConfiguration.Mode.Join)) {
             // Refuse to start, because a new cluster would delete the snapshot, which may be the last copy of the
             // state.
             throw new StorageException("there is a snapshot in " + directory.snapshots() + " and no file "
-                    + ClusterIdentityFile.NAME + " that identifies its owner. Put the rest of the directory back if it was"
+                    + ClusterIdentityFile.NAME
+                    + " that identifies its owner. Put the rest of the directory back if it was"
                     + " moved; otherwise move the snapshot elsewhere");
         }
         ClusterIdentityFile file = newMember.create(deadlineNanos);
@@ -111,7 +113,8 @@ final class DataDirectoryInitializer {
      * with the {@code founders} setting, which lets a process bootstrap, restart or rejoin with the same configuration.
      */
     private boolean wasRemoved(ClusterIdentityFile found) throws StartException {
-        if (!(settings.mode instanceof MemberConfiguration.Mode.Founders) || found.state() == ClusterIdentityFile.State.LEFT) {
+        if (!(settings.mode instanceof MemberConfiguration.Mode.Founders)
+                || found.state() == ClusterIdentityFile.State.LEFT) {
             return false;
         }
         requireNoContradiction(found);
@@ -125,10 +128,10 @@ final class DataDirectoryInitializer {
     private void requireNoContradiction(ClusterIdentityFile found) throws StartException {
         String conflict = null;
         if (!ClusterKindMatcher.mayShareCluster(settings.kind, found.kind())) {
-            conflict =
-                    settings.name("dataDirectory") + ": the cluster there runs " + ClusterKindMatcher.describe(found.kind())
-                            + ", but this member runs " + ClusterKindMatcher.describe(settings.kind)
-                            + (settings.isHost() ? ", which cannot continue the data of a single member" : "");
+            conflict = settings.name("dataDirectory") + ": the cluster there runs "
+                    + ClusterKindMatcher.describe(found.kind())
+                    + ", but this member runs " + ClusterKindMatcher.describe(settings.kind)
+                    + (settings.isHost() ? ", which cannot continue the data of a single member" : "");
         } else if (settings.dialect != null && settings.dialect != found.dialect()) {
             conflict = settings.name("dialect") + ": " + ClusterIdentityFile.dialectText(settings.dialect)
                     + " is not the dialect of the cluster there, " + ClusterIdentityFile.dialectText(found.dialect());
@@ -162,7 +165,8 @@ final class DataDirectoryInitializer {
         if (settings.mode instanceof MemberConfiguration.Mode.Listed || found.dialect() != Dialect.NATIVE || !alone) {
             return;
         }
-        Map<String, byte[]> replies = seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, ClusterKindMatcher.NONE);
+        Map<String, byte[]> replies =
+                seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, ClusterKindMatcher.NONE);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
             throw contradiction(settings.name(modeSetting()) + ": "

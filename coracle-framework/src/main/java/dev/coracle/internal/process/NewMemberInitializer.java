@@ -81,7 +81,8 @@ final class NewMemberInitializer {
         }
     }
 
-    private @Nullable ClusterIdentityFile tryToJoin(List<String> addresses, BootstrapDiscovery search) throws StartException {
+    private @Nullable ClusterIdentityFile tryToJoin(List<String> addresses, BootstrapDiscovery search)
+            throws StartException {
         long deadlineNanos = world.clock().nanoTime() + settings.requestTimeout.toNanos();
         try {
             return join(addresses, directory.promisedIncarnation(), deadlineNanos);
@@ -99,7 +100,8 @@ final class NewMemberInitializer {
         List<Member> members = cluster.members();
         long incarnation = directory.promisedIncarnation();
         long id = self(members).id();
-        ClusterIdentityFile file = file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
+        ClusterIdentityFile file =
+                file(Dialect.NATIVE, cluster.clusterId(), id, incarnation, members, addresses(members));
         for (int i = 0; i < members.size(); i++) {
             file = file.withConfirmed(
                     members.get(i).id(), cluster.incarnations().get(i));
@@ -134,7 +136,8 @@ final class NewMemberInitializer {
         // If the system picks the port, the real address is written with the first log entry.
         Member only = Member.voter(id, settings.raftAddress);
         long clusterId = newClusterId(dialect, List.of(only));
-        ClusterIdentityFile founded = file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
+        ClusterIdentityFile founded =
+                file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
         // Require checkpoints from the start, so that no member with an on-heap state machine joins before the log
         // requires them.
         return settings.isOnDisk() ? founded.withFloor(CompatibilityVersion.CHECKPOINTS) : founded;
@@ -152,7 +155,8 @@ final class NewMemberInitializer {
         return first.size() == 1 ? ClusterIds.founded(world.timeMillis(), random()) : clusterIdOf(first);
     }
 
-    private ClusterIdentityFile join(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
+    private ClusterIdentityFile join(List<String> addresses, long incarnation, long deadlineNanos)
+            throws StartException {
         Dialect detected = seeds.dialectOf(addresses, deadlineNanos);
         if (settings.dialect != null && settings.dialect != detected) {
             throw contradiction(settings.name("dialect") + ": " + ClusterIdentityFile.dialectText(settings.dialect)

@@ -72,8 +72,9 @@ final class ProcessCallDispatcher implements CallHandler {
                     }
                 }
                 case DIALECT ->
-                    responder.answer(ClusterIdentityFile.dialectText(directory.member().dialect())
-                            .getBytes(StandardCharsets.UTF_8));
+                    responder.answer(
+                            ClusterIdentityFile.dialectText(directory.member().dialect())
+                                    .getBytes(StandardCharsets.UTF_8));
                 case PRESENCE -> admission.tellPresence(responder);
                 case VERSION -> floor.handle(new ByteReader(request), responder);
                 case CONFIRM_IDENTITY -> {

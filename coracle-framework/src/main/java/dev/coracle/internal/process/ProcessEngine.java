@@ -30,24 +30,24 @@ import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.AddressAnnouncer;
-import dev.coracle.internal.membership.PeerAddressRediscovery;
+import dev.coracle.internal.membership.ChangedMemberAddressSearch;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
-import dev.coracle.internal.membership.ChangedMemberAddressSearch;
 import dev.coracle.internal.membership.NativeMembershipProtocol;
+import dev.coracle.internal.membership.PeerAddressRediscovery;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.raftify.AddressDiscovery;
+import dev.coracle.internal.raftify.MemberRemovalDetector;
 import dev.coracle.internal.raftify.RaftifyFormat;
 import dev.coracle.internal.raftify.RaftifyForwarder;
 import dev.coracle.internal.raftify.RaftifyLeaderProxy;
 import dev.coracle.internal.raftify.RaftifyMembershipPolicy;
 import dev.coracle.internal.raftify.RaftifyMembershipProtocol;
 import dev.coracle.internal.raftify.RaftifyService;
-import dev.coracle.internal.raftify.MemberRemovalDetector;
-import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
@@ -173,7 +173,10 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
      * the data directory.
      */
     private static MemberResources newResources(
-            MemberConfiguration<?, ?, ?> settings, World world, DataDirectory directory, MultiGroupHostingHooks hosting) {
+            MemberConfiguration<?, ?, ?> settings,
+            World world,
+            DataDirectory directory,
+            MultiGroupHostingHooks hosting) {
         try {
             CallbackDispatcher callbacks = new CallbackDispatcher(world.threads(), settings.callbackExecutor);
             String name = String.valueOf(directory.path().getFileName());
@@ -208,7 +211,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         worker = resources.worker;
         timer = resources.timer;
         timing = resources.timing;
-        GroupMemberIdentity identity = directory.member().withKind(settings.kind).identity();
+        GroupMemberIdentity identity =
+                directory.member().withKind(settings.kind).identity();
         node = new RaftNodeHolder(identity.id(), lifecycle);
 
         long firstSequence = world.random().nextLong();
@@ -236,8 +240,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         recorder = new MembershipRecorder(node, root.replica(), directory, contacts, lifecycle, worker, timing);
         protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
         backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
-        lastBackup =
-                new LastBackupTimeRecorder(directory, root.view()::members, network, resources.backupWorker, timer, timing);
+        lastBackup = new LastBackupTimeRecorder(
+                directory, root.view()::members, network, resources.backupWorker, timer, timing);
         root.callbacks().forbidWaitsWhen(root.replica().tracker()::isInsideApply);
     }
 
@@ -429,7 +433,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         private final GroupStorage storage;
         private final RequiredVersionRaiser raise;
 
-        RootContext(GroupMemberIdentity identity, DialectRules dialect, GroupStorage storage, RequiredVersionRaiser raise) {
+        RootContext(
+                GroupMemberIdentity identity, DialectRules dialect, GroupStorage storage, RequiredVersionRaiser raise) {
             this.identity = identity;
             this.dialect = dialect;
             this.storage = storage;

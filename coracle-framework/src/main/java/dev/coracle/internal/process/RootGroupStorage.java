@@ -54,7 +54,8 @@ record RootGroupStorage(
             long bytes = MEMORY_CAPACITY_FACTOR * (Math.min(settings.snapshotBytes, MAX_BYTES) + IN_FLIGHT_BYTES);
             return MemberLogAndSnapshotStores.ofStreams(snapshots, machine, () -> new MemoryLogStore(snapshots, bytes));
         }
-        FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberLogAndSnapshotStores.GROUP);
+        FileSnapshotStore snapshots =
+                FileSnapshotStore.open(world.disk(), directory.snapshots(), MemberLogAndSnapshotStores.GROUP);
         MemberLogAndSnapshotStores.LogOpener log = logOpener(snapshots);
         if (!(settings.applied instanceof DiskStateMachine<?, ?> onDisk)) {
             return MemberLogAndSnapshotStores.ofStreams(snapshots, machine, log);
@@ -84,8 +85,8 @@ record RootGroupStorage(
         if (state == ClusterIdentityFile.State.NEW) {
             // Record that the node may vote from now on. If its log is later found to be empty, the log was lost, and
             // the node must not start as if it were new.
-            directory.change(known ->
-                    known.withState(known.isFirstMember() ? ClusterIdentityFile.State.MEMBER : ClusterIdentityFile.State.JOINING));
+            directory.change(known -> known.withState(
+                    known.isFirstMember() ? ClusterIdentityFile.State.MEMBER : ClusterIdentityFile.State.JOINING));
         }
         if (state == ClusterIdentityFile.State.JOINING && term == 0) {
             // This node has never run as a member, so any snapshot that lists it is left over from an interrupted

@@ -139,10 +139,10 @@ final class SeedAddressClient {
 
     private static CompletableFuture<Dialect> dialectAt(Caller caller, String address) {
         return caller.call(address, CallKind.DIALECT.number(), new byte[0], DIALECT_TIMEOUT)
-                .thenApply(reply ->
-                        new String(reply, StandardCharsets.UTF_8).equals(ClusterIdentityFile.dialectText(Dialect.RAFT_RS))
-                                ? Dialect.RAFT_RS
-                                : Dialect.NATIVE)
+                .thenApply(reply -> new String(reply, StandardCharsets.UTF_8)
+                                .equals(ClusterIdentityFile.dialectText(Dialect.RAFT_RS))
+                        ? Dialect.RAFT_RS
+                        : Dialect.NATIVE)
                 .exceptionallyCompose(error -> RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)
                         ? CompletableFuture.completedFuture(Dialect.RAFT_RS)
                         : CompletableFuture.failedFuture(error));

@@ -1,7 +1,7 @@
 package dev.coracle.internal.raftify;
 
-import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.transport.grpc.CallException;
 import java.util.Set;

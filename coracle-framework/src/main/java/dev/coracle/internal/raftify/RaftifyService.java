@@ -257,7 +257,10 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
 
     @Override
     public void leaveJoint(Reply<Empty> reply) {
-        sendToLeader(new LeaveJointConsensusTask(), nothing -> reply.done(new Empty()), failure -> reply.failed(failure.text()));
+        sendToLeader(
+                new LeaveJointConsensusTask(),
+                nothing -> reply.done(new Empty()),
+                failure -> reply.failed(failure.text()));
     }
 
     @Override

@@ -47,8 +47,8 @@ public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
 
     @Override
     public @Nullable Object decodeResult(byte[] bytes, byte[] writersShape) {
-        return decodeResult(
-                UnknownResultFieldStripper.trim(bytes, CodecSchema.decode(writersShape), LenientResultDecoder.shapeOf(this)));
+        return decodeResult(UnknownResultFieldStripper.trim(
+                bytes, CodecSchema.decode(writersShape), LenientResultDecoder.shapeOf(this)));
     }
 
     @Override

@@ -41,7 +41,8 @@ public record LeaderTaskContext(
     private static final String REPLICATING = "StateReplicate";
 
     /** Proposes an encoded command, including its envelope, if the {@link CommandAdmissionGate} admits it. */
-    public void propose(byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
+    public void propose(
+            byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
         commands.pass(
                 data,
                 needed,

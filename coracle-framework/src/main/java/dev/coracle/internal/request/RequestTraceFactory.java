@@ -55,8 +55,9 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
 
     @Nullable
     Started start(RequestObserver.Kind kind) {
-        RequestObserver.Trace trace =
-                observer == null ? null : observer.onStart(kind, group.isEmpty() ? ClusterKindMatcher.APPLICATION : group);
+        RequestObserver.Trace trace = observer == null
+                ? null
+                : observer.onStart(kind, group.isEmpty() ? ClusterKindMatcher.APPLICATION : group);
         return trace == null ? null : new Started(trace, !group.isEmpty());
     }
 }

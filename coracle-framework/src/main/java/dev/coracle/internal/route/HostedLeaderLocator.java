@@ -121,7 +121,8 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
     }
 
     /** Implements {@link #locate} for a group whose replicas are known. */
-    protected final @Nullable RequestDestination choose(RetryingRequest<?> attempt, long nowNanos, CatalogueGroupRecord row) {
+    protected final @Nullable RequestDestination choose(
+            RetryingRequest<?> attempt, long nowNanos, CatalogueGroupRecord row) {
         long leader = leader();
         long host = isUp(leader, nowNanos) ? leader : otherHost(row.replicas(), nowNanos);
         MonitoredPeer peer = peer(host);

@@ -2,9 +2,9 @@ package dev.coracle.internal.route;
 
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.LeaderTaskSender;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.route.UnansweredCallPolicy.Contact;
 import dev.coracle.internal.route.UnansweredCallPolicy.Request;
 import dev.coracle.internal.route.UnansweredCallPolicy.Verdict;

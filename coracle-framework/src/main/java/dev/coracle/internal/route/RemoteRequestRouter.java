@@ -50,7 +50,11 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
      * @param parked the requests that await a retry; the locator wakes them when it learns of a leader
      */
     public RemoteRequestRouter(
-            RequestSenderContext sender, LeaderLocator locator, RequestRetryQueue parked, ResultDecoder results, Limit limit) {
+            RequestSenderContext sender,
+            LeaderLocator locator,
+            RequestRetryQueue parked,
+            ResultDecoder results,
+            Limit limit) {
         super(parked);
         this.sender = sender;
         this.locator = locator;

@@ -35,7 +35,8 @@ public final class HungSnapshotCaptureDetector {
      * @param patienceNanos how long a state machine may take to capture its state for a snapshot before it is
      *     considered to hang
      */
-    public HungSnapshotCaptureDetector(Caller caller, long clusterId, ObjLongConsumer<Runnable> scheduler, long patienceNanos) {
+    public HungSnapshotCaptureDetector(
+            Caller caller, long clusterId, ObjLongConsumer<Runnable> scheduler, long patienceNanos) {
         this.caller = caller;
         this.clusterId = clusterId;
         this.scheduler = scheduler;

@@ -8,7 +8,8 @@ package dev.coracle.internal.settings;
  *     may add. False if the application declares that the command adds none
  */
 public record CommandAppendPreconditions(CompatibilityVersion version, boolean room) {
-    public static final CommandAppendPreconditions USUAL = new CommandAppendPreconditions(CompatibilityVersion.NONE, true);
+    public static final CommandAppendPreconditions USUAL =
+            new CommandAppendPreconditions(CompatibilityVersion.NONE, true);
 
     /** Returns the requirements with the given values. Avoids an allocation in the common case. */
     public static CommandAppendPreconditions of(CompatibilityVersion version, boolean room) {

@@ -234,12 +234,13 @@ public final class DivergenceDetector implements HeartbeatNotes {
         }
         boolean outvoted = confirmed >= found.leaderPoint.index();
         if (outvoted || found.heartbeats > MAX_MISMATCH_HEARTBEATS) {
-            throw new StateDivergedException(name() + " has applied different entries than " + MemberIds.nameOf(found.leader)
-                    + (outvoted
-                            ? ", with which a majority agrees"
-                            : ", its leader, and no majority says which of the two is right")
-                    + ": up to index " + found.own.index() + " the hash of all entries is " + hex(found.own)
-                    + " here and " + hex(found.leaderPoint) + " there. " + advice());
+            throw new StateDivergedException(
+                    name() + " has applied different entries than " + MemberIds.nameOf(found.leader)
+                            + (outvoted
+                                    ? ", with which a majority agrees"
+                                    : ", its leader, and no majority says which of the two is right")
+                            + ": up to index " + found.own.index() + " the hash of all entries is " + hex(found.own)
+                            + " here and " + hex(found.leaderPoint) + " there. " + advice());
         }
     }
 

@@ -7,10 +7,10 @@ import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
@@ -55,7 +55,9 @@ public final class HostStatusCall {
                     assigned.add(new Assigned(
                             row.name(),
                             assignment.replicas(),
-                            row.replicas().stream().map(CatalogueReplicaRecord::host).toList()));
+                            row.replicas().stream()
+                                    .map(CatalogueReplicaRecord::host)
+                                    .toList()));
                 }
             }
             return new Content(id, hosts, replicas, assigned);

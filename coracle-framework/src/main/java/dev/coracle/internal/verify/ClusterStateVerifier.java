@@ -152,7 +152,8 @@ public final class ClusterStateVerifier {
                 });
     }
 
-    private void compare(List<Member> members, Consumer<Map<Long, StateDigestResponse>> report, Reply<Verification> reply) {
+    private void compare(
+            List<Member> members, Consumer<Map<Long, StateDigestResponse>> report, Reply<Verification> reply) {
         prepare(members, route.nanoTime() + patienceNanos / 2, prepared -> {
             if (prepared.values().stream().allMatch(one -> one.stage() == StateDigestResponse.Stage.FAILED)) {
                 report.accept(prepared);
@@ -212,7 +213,8 @@ public final class ClusterStateVerifier {
      * @param sinceNanos the time at which the verification's marker entry was committed, or at which the member last
      *     reported that it was computing its digest
      */
-    private void onReply(Member member, StateDigestResponse reply, long sinceNanos, CompletableFuture<StateDigestResponse> result) {
+    private void onReply(
+            Member member, StateDigestResponse reply, long sinceNanos, CompletableFuture<StateDigestResponse> result) {
         switch (reply.stage()) {
             case DONE, FAILED -> result.complete(reply);
             case WRITING ->
@@ -231,7 +233,11 @@ public final class ClusterStateVerifier {
     }
 
     /** Polls a member again after a delay, or completes {@code result} with {@code otherwise} if the time is up. */
-    private void poll(Member member, StateDigestResponse otherwise, long sinceNanos, CompletableFuture<StateDigestResponse> result) {
+    private void poll(
+            Member member,
+            StateDigestResponse otherwise,
+            long sinceNanos,
+            CompletableFuture<StateDigestResponse> result) {
         if (route.hasStopped() || leftNanos() <= 2 * POLL_NANOS || route.nanoTime() - sinceNanos > patienceNanos) {
             result.complete(otherwise);
             return;

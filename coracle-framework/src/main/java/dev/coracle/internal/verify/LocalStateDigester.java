@@ -7,10 +7,10 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.state.StateMachineSnapshotter;
+import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.SnapshotCapturePermit;
+import dev.coracle.internal.state.StateMachineSnapshotter;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Optional;
@@ -245,7 +245,8 @@ public final class LocalStateDigester {
                     boolean commandsFollowed = members.size() > 1 && commands.lastIndex() > index;
                     guarded("writing", () -> {
                         String digest = SnapshotHashingStream.digest(state, this::isCancelled);
-                        progress = new StateDigestResponse(StateDigestResponse.Stage.DONE, digest, index, members, commandsFollowed);
+                        progress = new StateDigestResponse(
+                                StateDigestResponse.Stage.DONE, digest, index, members, commandsFollowed);
                     });
                     permit.release();
                 }

@@ -46,7 +46,8 @@ public final class CommandVersionGate {
         this.members = members;
     }
 
-    public static CommandVersionGate ofMember(LeaderRequestRouter route, RequireVersionTask.Leader raise, GroupVersions members) {
+    public static CommandVersionGate ofMember(
+            LeaderRequestRouter route, RequireVersionTask.Leader raise, GroupVersions members) {
         return new CommandVersionGate(route, raise, () -> 0, members);
     }
 

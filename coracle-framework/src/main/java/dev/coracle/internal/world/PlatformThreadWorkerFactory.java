@@ -67,7 +67,8 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
      * Returns a worker for use by the whole process. It is never closed, so it has a thread only while it has tasks.
      */
     public static World.Worker sharedWorker(String name) {
-        return new DedicatedThreadWorker(DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), DedicatedThreadWorker.logging(name));
+        return new DedicatedThreadWorker(
+                DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), DedicatedThreadWorker.logging(name));
     }
 
     @Override

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupCatalogueTest {
-    private static final ImmutableGroupProperties COUNTER = new ImmutableGroupProperties("counter", "application", false);
+    private static final ImmutableGroupProperties COUNTER =
+            new ImmutableGroupProperties("counter", "application", false);
     private static final CatalogueCommand DECLARE = declare(
             new GroupDeclaration("orders", 0, new ImmutableGroupProperties("store", "store", true), 2),
             new GroupDeclaration("carts", 2, COUNTER, 0));
@@ -61,8 +62,11 @@ class GroupCatalogueTest {
                         new GroupDeclaration("carts", 3, COUNTER, 0), "is a set of 2 shards",
                         new GroupDeclaration("carts", 0, COUNTER, 0), "declared as a single group",
                         new GroupDeclaration("orders", 0, COUNTER, 0), "has the type \"store\"",
-                        new GroupDeclaration("carts", 2, new ImmutableGroupProperties("counter", "store", false), 0), "as a store",
-                        new GroupDeclaration("carts", 2, new ImmutableGroupProperties("counter", "application", true), 0), "on disk",
+                        new GroupDeclaration("carts", 2, new ImmutableGroupProperties("counter", "store", false), 0),
+                                "as a store",
+                        new GroupDeclaration(
+                                        "carts", 2, new ImmutableGroupProperties("counter", "application", true), 0),
+                                "on disk",
                         new GroupDeclaration("new", 0, COUNTER, 0), "declared twice",
                         new GroupDeclaration("many", 253, COUNTER, 0), "at most 256")
                 .forEach((declared, reason) -> {
@@ -74,10 +78,13 @@ class GroupCatalogueTest {
 
     @Test
     void returningHostKeepsItsReplicaOrGetsANewMember() {
-        assertEquals(new CatalogueReplicaRecord(3, 6, true), sample().group("carts/0").replicaOn(3));
+        assertEquals(
+                new CatalogueReplicaRecord(3, 6, true),
+                sample().group("carts/0").replicaOn(3));
         voters(1L, 2L, 3L, 4L);
         assertEquals(
-                new CatalogueReplicaRecord(3, 6, false), catalogue.state().group("carts/0").replicaOn(3));
+                new CatalogueReplicaRecord(3, 6, false),
+                catalogue.state().group("carts/0").replicaOn(3));
         CatalogueGroupRecord orders = catalogue.state().group("orders");
         assertEquals(new CatalogueReplicaRecord(2L << 32 | 3, 13, false), orders.replicaOn(3));
         assertEquals(List.of(1L, 2L, 3L), orders.firstMembers());

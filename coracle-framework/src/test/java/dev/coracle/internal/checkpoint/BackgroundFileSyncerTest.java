@@ -29,7 +29,8 @@ class BackgroundFileSyncerTest {
         List<CheckpointFileList.File> files = Stream.of("a", "b", "c")
                 .map(name -> new CheckpointFileList.File(name, 0, 0))
                 .toList();
-        sync = new BackgroundFileSyncer(new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
+        sync = new BackgroundFileSyncer(
+                new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
         Files.createFile(root.resolve("a"));
     }
 
@@ -66,8 +67,8 @@ class BackgroundFileSyncerTest {
     void aLargeFileIsSyncedWhileItArrives() throws Exception {
         List<CheckpointFileList.File> files =
                 List.of(new CheckpointFileList.File("large", 3 * BackgroundFileSyncer.MOST_BYTES, 0));
-        BackgroundFileSyncer large =
-                new BackgroundFileSyncer(new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
+        BackgroundFileSyncer large = new BackgroundFileSyncer(
+                new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
         large.limitBacklog(BackgroundFileSyncer.MOST_BYTES);
         Files.createFile(root.resolve("large"));
         large.limitBacklog(BackgroundFileSyncer.MOST_BYTES + 1);
@@ -83,8 +84,8 @@ class BackgroundFileSyncerTest {
         List<CheckpointFileList.File> files = IntStream.rangeClosed(0, BackgroundFileSyncer.MOST_FILES)
                 .mapToObj(number -> new CheckpointFileList.File("file" + (100 + number), 1, 0))
                 .toList();
-        BackgroundFileSyncer many =
-                new BackgroundFileSyncer(new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
+        BackgroundFileSyncer many = new BackgroundFileSyncer(
+                new DirectoryTree(new FileDisk(), root), new CheckpointFileList(files), tasks::add);
         many.advanceTo(BackgroundFileSyncer.MOST_FILES);
         many.limitBacklog(0);
         many.advanceTo(BackgroundFileSyncer.MOST_FILES + 1);

@@ -59,7 +59,10 @@ class NodeStartHistoryTest {
         for (long start = 100; start < 1_000; start++) {
             history = history.with(start);
         }
-        assertThat(history.ids()).hasSize(NodeStartHistory.MAX_STARTS).contains(40L).endsWith(998L, 999L);
+        assertThat(history.ids())
+                .hasSize(NodeStartHistory.MAX_STARTS)
+                .contains(40L)
+                .endsWith(998L, 999L);
     }
 
     @Test

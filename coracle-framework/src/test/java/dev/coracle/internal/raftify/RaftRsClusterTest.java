@@ -105,7 +105,8 @@ class RaftRsClusterTest {
                     .containsExactly(a.raftAddress(), b.raftAddress(), c.raftAddress());
         }
         for (String name : List.of("a", "b", "c")) {
-            assertThat(ClusterIdentityFile.read(new FileDisk(), cluster.directory(name)).dialect())
+            assertThat(ClusterIdentityFile.read(new FileDisk(), cluster.directory(name))
+                            .dialect())
                     .isEqualTo(Dialect.RAFT_RS);
         }
     }

@@ -68,7 +68,8 @@ class LenientResultDecoderTest {
         CodecSchema known = LenientResultDecoder.shapeOf(EARLIER);
         for (int round = 0; round < 3000; round++) {
             try {
-                LenientResultDecoder.decode(EARLIER, UnknownResultFieldStripper.trim(mutations.mutated(NESTED), written, known));
+                LenientResultDecoder.decode(
+                        EARLIER, UnknownResultFieldStripper.trim(mutations.mutated(NESTED), written, known));
             } catch (RuntimeException e) {
                 assertThat(e).isInstanceOfAny(IllegalArgumentException.class, DateTimeException.class);
             }

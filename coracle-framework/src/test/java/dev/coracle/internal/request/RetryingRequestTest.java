@@ -162,7 +162,8 @@ class RetryingRequestTest {
                             .propose("x")))
                     .as("resumed, %s", kind)
                     .isEqualTo(UNKNOWN);
-            script.answer(LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), LeaderTaskCodec.failure(failure(kind)));
+            script.answer(
+                    LeaderTaskCodec.failure(failure(Failure.Kind.TIMED_OUT)), LeaderTaskCodec.failure(failure(kind)));
             assertThat(certainty(opened().propose("x"))).as("%s", kind).isEqualTo(UNKNOWN);
         }
     }

@@ -6,16 +6,16 @@ import dev.coracle.Caller;
 import dev.coracle.Codec;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
@@ -52,8 +52,8 @@ class RemoteRequestRouterTest {
     private final List<Failure> failures = new ArrayList<>();
     private final Set<String> silent = new HashSet<>();
     private final Hosts hosts = new Hosts(newPeers());
-    private final LeaderRequestRouter route =
-            new RemoteRequestRouter(hosts.peers.sender, hosts, hosts.parked, ResultDecoder.AT_ONCE, RemoteRequestRouter.Limit.NONE);
+    private final LeaderRequestRouter route = new RemoteRequestRouter(
+            hosts.peers.sender, hosts, hosts.parked, ResultDecoder.AT_ONCE, RemoteRequestRouter.Limit.NONE);
 
     private long nowNanos;
     private long tasks;
@@ -75,7 +75,10 @@ class RemoteRequestRouterTest {
                     .mapToObj(host -> new CatalogueReplicaRecord(host, host, false))
                     .toList();
             ImmutableGroupProperties traits = new ImmutableGroupProperties("type", "", false);
-            return choose(attempt, now, new CatalogueGroupRecord(1, "group", traits, GROUP, List.of(1L, 2L, 3L), 0, replicas));
+            return choose(
+                    attempt,
+                    now,
+                    new CatalogueGroupRecord(1, "group", traits, GROUP, List.of(1L, 2L, 3L), 0, replicas));
         }
 
         @Override
@@ -106,7 +109,8 @@ class RemoteRequestRouterTest {
                 return 0;
             }
         };
-        RequestSenderContext.Timer later = (task, delayNanos) -> timer.add(new Due(nowNanos + delayNanos, tasks++, task));
+        RequestSenderContext.Timer later =
+                (task, delayNanos) -> timer.add(new Due(nowNanos + delayNanos, tasks++, task));
         RequestSenderContext sender = new RequestSenderContext(
                 clock, 10 * MonitoredPeer.TICK_NANOS, later, () -> false, () -> null, true, Runnable::run);
         return new MonitoredPeerRegistry(sender, new Caller() {
@@ -243,7 +247,9 @@ class RemoteRequestRouterTest {
         run(20);
 
         query();
-        sent.get(1).reply.complete(LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 1, "it does not lead")));
+        sent.get(1)
+                .reply
+                .complete(LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 1, "it does not lead")));
         run(1);
 
         assertThat(sent).extracting(Sent::relayed).containsExactly(false, false, true);
@@ -254,7 +260,9 @@ class RemoteRequestRouterTest {
         query();
         silent.add("host1");
         run(30);
-        sent.get(1).reply.complete(LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 1, "it does not lead")));
+        sent.get(1)
+                .reply
+                .complete(LeaderTaskCodec.failure(new Failure(Failure.Kind.NOT_LEADER, 1, "it does not lead")));
         run(1);
         assertThat(sent).extracting(Sent::relayed).containsExactly(false, false, true);
     }

@@ -154,8 +154,8 @@ class KeyAndCertificateFileTest {
         List<X509Certificate> certificates = read("member.pem", "").certificates();
         for (int i = 0; i < 100; i++) {
             try {
-                KeyAndCertificateFile file =
-                        new KeyAndCertificateFile(Path.of(name), mutations.mutated(sound), name.endsWith(".p12") ? "" : "secret");
+                KeyAndCertificateFile file = new KeyAndCertificateFile(
+                        Path.of(name), mutations.mutated(sound), name.endsWith(".p12") ? "" : "secret");
                 KeyManagerBuilder.manager(file, name.startsWith("member") ? file.certificates() : certificates);
             } catch (IllegalArgumentException e) {
                 assertThat(e).hasMessageStartingWith(name + " holds");

@@ -8,8 +8,8 @@ import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.LeaderTaskCodec;
+import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -76,11 +76,12 @@ class VersionFormatsTest {
     @Test
     void aFounderStatesItsLevelBehindWhatLevel8Reads() throws Exception {
         String reply = "0000000300000000" + "00000000" + "0000000900" + "00000003";
-        var answer =
-                new VersionCall.Answer(CompatibilityVersion.NORMALIZED_EFFECTS, "", new ClusterIdentityFile.Founding(3, 9));
+        var answer = new VersionCall.Answer(
+                CompatibilityVersion.NORMALIZED_EFFECTS, "", new ClusterIdentityFile.Founding(3, 9));
         assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply + "00000009");
         assertThat(VersionCall.Answer.decode(answer.encode())).isEqualTo(answer);
-        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply)).founding()).isEqualTo(new ClusterIdentityFile.Founding(3, 8));
+        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply)).founding())
+                .isEqualTo(new ClusterIdentityFile.Founding(3, 8));
     }
 
     @Test

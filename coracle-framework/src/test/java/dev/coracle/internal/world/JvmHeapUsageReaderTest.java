@@ -68,7 +68,8 @@ class JvmHeapUsageReaderTest {
     @Test
     void theSurvivorSpacesOfTheParallelCollectorAreNotUsable() {
         Map<String, String> options = Map.of("UseParallelGC", "true", "MaxHeapSize", "900", "MaxNewSize", "300");
-        assertThat(JvmHeapUsageReader.usableBytes(name -> options.getOrDefault(name, ""))).isEqualTo(700);
+        assertThat(JvmHeapUsageReader.usableBytes(name -> options.getOrDefault(name, "")))
+                .isEqualTo(700);
         assertThat(JvmHeapUsageReader.usableBytes(name -> "false")).isEqualTo(JvmHeapUsageReader.HEAP.maxBytes());
     }
 

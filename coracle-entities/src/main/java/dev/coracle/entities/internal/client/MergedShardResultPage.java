@@ -29,8 +29,8 @@ record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMor
             EntityValueCodec<V> values,
             int limit) {
         return IntStream.range(0, router.shards())
-                .mapToObj(shard ->
-                        router.<MergedShardResultPage<V>>request(shard, request, mode, timeout, answer -> read(answer, values)))
+                .mapToObj(shard -> router.<MergedShardResultPage<V>>request(
+                        shard, request, mode, timeout, answer -> read(answer, values)))
                 .reduce((some, others) -> some.thenCombine(others, (one, other) -> one.merge(other, limit)))
                 .orElseThrow();
     }
@@ -50,7 +50,8 @@ record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMor
                 .sorted((one, two) -> Arrays.compareUnsigned(one.key(), two.key()))
                 .limit(limit)
                 .toList();
-        return new MergedShardResultPage<>(first, hasMore || other.hasMore || first.size() < rows.size() + other.rows.size());
+        return new MergedShardResultPage<>(
+                first, hasMore || other.hasMore || first.size() < rows.size() + other.rows.size());
     }
 
     private boolean covers(byte[] row) {

@@ -14,8 +14,8 @@ public record WorkId(String key, long number) {
     public static WorkId parse(String text) {
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches()) {
-            throw new IllegalArgumentException(
-                    "id: " + EntityStringValidator.quoted(text) + " must be NUMBER@KEY; take it from the list of parked work");
+            throw new IllegalArgumentException("id: " + EntityStringValidator.quoted(text)
+                    + " must be NUMBER@KEY; take it from the list of parked work");
         }
         return new WorkId(parts.group(2), Long.parseLong(parts.group(1)));
     }

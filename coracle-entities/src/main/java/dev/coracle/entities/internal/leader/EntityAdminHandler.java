@@ -81,8 +81,8 @@ record EntityAdminHandler(
         if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
             return Answer.of(Problem.refused(
                     "unknown-class",
-                    "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command of " + schema.name()
-                            + "; use one of " + known));
+                    "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command of "
+                            + schema.name() + "; use one of " + known));
         }
         paused.pause(commandClass, Progress.Suspicion.PAUSED_BY_OPERATOR);
         return listPaused();
@@ -110,14 +110,16 @@ record EntityAdminHandler(
     }
 
     private EntityReport report(String key) {
-        Optional<RowValueFormats.State> state = Optional.ofNullable(batch.rows.get(RowKeys.state(key), RowValueFormats.STATE));
+        Optional<RowValueFormats.State> state =
+                Optional.ofNullable(batch.rows.get(RowKeys.state(key), RowValueFormats.STATE));
         return new EntityReport(
                 key,
                 group,
                 state.map(stored -> print(schema.states(), stored.value(), MAX_STATE_CHARS)),
                 firstOf(
                         RowKeys.timers(
-                                key, state.map(RowValueFormats.State::incarnation).orElse(0L)),
+                                key,
+                                state.map(RowValueFormats.State::incarnation).orElse(0L)),
                         (row, value) -> {
                             RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(value);
                             return new Page.Entry<>(

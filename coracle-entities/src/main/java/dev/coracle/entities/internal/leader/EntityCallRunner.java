@@ -89,7 +89,9 @@ final class EntityCallRunner {
         Answer answer = run(call);
         if (answer != null && (answer.problem() == null || answer.problem().isRefusal())) {
             batch.rows.put(
-                    row, RowValueFormats.KEPT.encode(new RowValueFormats.Kept(fingerprint, answer.value(), answer.problem())));
+                    row,
+                    RowValueFormats.KEPT.encode(
+                            new RowValueFormats.Kept(fingerprint, answer.value(), answer.problem())));
             batch.chores.expireAfter(keyTime, row);
         }
         return answer;

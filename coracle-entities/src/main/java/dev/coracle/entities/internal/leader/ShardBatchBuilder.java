@@ -59,7 +59,8 @@ public final class ShardBatchBuilder {
 
     /** Returns the next batch, or an empty optional if there is nothing to do. */
     public Optional<Input> next(ShardMetadata head, DecidingStateMachine.Turn<Input, Answer> turn) {
-        UncommittedBatchState batch = new UncommittedBatchState(applied, head, turn.now().toEpochMilli());
+        UncommittedBatchState batch =
+                new UncommittedBatchState(applied, head, turn.now().toEpochMilli());
         TimerAndMessageQueue queue = new TimerAndMessageQueue(batch);
         PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group));
         EntityCallRunner calls = new EntityCallRunner(
@@ -76,7 +77,8 @@ public final class ShardBatchBuilder {
                 positions = new JobQueueScanCursors();
             }
             positions.restore(queue, head.basis(), paused.names, turn);
-            TimerAndMessageRunner jobs = new TimerAndMessageRunner(turn, batch, queue, rules, suspects, paused, positions.isOutage);
+            TimerAndMessageRunner jobs =
+                    new TimerAndMessageRunner(turn, batch, queue, rules, suspects, paused, positions.isOutage);
             if (jobs.resolveMark()) {
                 sources.clear();
             } else if (!addJobs(jobs, sources)) {

@@ -78,7 +78,8 @@ final class TimerAndMessageQueue {
         }
         return switch (row[0]) {
             case RowKeys.INBOX -> firstReceived();
-            case RowKeys.WAITING -> TimerOrMessageJob.of(row, RowKeys.numberOf(row), RowValueFormats.LETTER.decode(value));
+            case RowKeys.WAITING ->
+                TimerOrMessageJob.of(row, RowKeys.numberOf(row), RowValueFormats.LETTER.decode(value));
             case RowKeys.PARKED -> parked(row, value);
             default -> {
                 RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(value);
@@ -166,7 +167,8 @@ final class TimerAndMessageQueue {
         RowValueFormats.Parked parked = job.parked();
         return parked != null
                 ? parked.failures()
-                : new RowValueFormats.Failures(batch.nowMillis, 0, 0, "its command class was paused when it became due");
+                : new RowValueFormats.Failures(
+                        batch.nowMillis, 0, 0, "its command class was paused when it became due");
     }
 
     private void put(TimerOrMessageJob job, long retryMillis, RowValueFormats.Failures failures) {

@@ -141,7 +141,8 @@ public final class EntityHandlerRunner<S> {
         }
         if (thrown != null) {
             log(key, thrown);
-            return Answer.of(Problem.of(Problem.Kind.THREW, "the rule threw " + EntityStringValidator.describe(thrown)));
+            return Answer.of(
+                    Problem.of(Problem.Kind.THREW, "the rule threw " + EntityStringValidator.describe(thrown)));
         }
         return answer;
     }

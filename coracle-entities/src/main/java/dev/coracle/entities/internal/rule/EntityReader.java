@@ -56,16 +56,19 @@ class EntityReader<S> implements EntityView<S> {
     final <K, V> EntityTableRangeView.Place<K, V> place(Table<K, V> table) {
         TableSchema<K, V> listed = schema.listed(table);
         long incarnation = existing().incarnation();
-        return new EntityTableRangeView.Place<>(listed, RowKeys.table(key, incarnation, table.name()), key, rows, scope, () -> {
-            if (existing().incarnation() != incarnation) {
-                throw new IllegalStateException("the entity was deleted since this table was opened; call table again");
-            }
-        });
+        return new EntityTableRangeView.Place<>(
+                listed, RowKeys.table(key, incarnation, table.name()), key, rows, scope, () -> {
+                    if (existing().incarnation() != incarnation) {
+                        throw new IllegalStateException(
+                                "the entity was deleted since this table was opened; call table again");
+                    }
+                });
     }
 
     final RowValueFormats.State existing() {
         if (!exists()) {
-            throw new Refusal(Refusal.NOT_FOUND, EntityStringValidator.quoted(key) + " does not exist in " + schema.name());
+            throw new Refusal(
+                    Refusal.NOT_FOUND, EntityStringValidator.quoted(key) + " does not exist in " + schema.name());
         }
         return Objects.requireNonNull(stored);
     }

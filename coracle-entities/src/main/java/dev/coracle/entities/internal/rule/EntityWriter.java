@@ -38,7 +38,8 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public void create(S state) {
         if (exists()) {
-            throw new Refusal(Refusal.EXISTS, EntityStringValidator.quoted(key()) + " exists already in " + schema.name());
+            throw new Refusal(
+                    Refusal.EXISTS, EntityStringValidator.quoted(key()) + " exists already in " + schema.name());
         }
         set(state);
     }
@@ -46,7 +47,8 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     @Override
     public void set(S state) {
         byte[] value = schema.states().encodeReadable(Objects.requireNonNull(state, "state"));
-        RowValueFormats.State next = new RowValueFormats.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
+        RowValueFormats.State next =
+                new RowValueFormats.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
         draft.add(new Batch.Write(RowKeys.state(key()), RowValueFormats.STATE.encode(next)));
         setStored(next);
     }

@@ -26,7 +26,8 @@ public final class BlockedMessageQueues {
     private final LongSupplier ids;
     long count;
 
-    BlockedMessageQueues(UncommittedRowOverlay rows, DueTimeIndex ready, ShardMessageInbox inbox, LongSupplier ids, long count) {
+    BlockedMessageQueues(
+            UncommittedRowOverlay rows, DueTimeIndex ready, ShardMessageInbox inbox, LongSupplier ids, long count) {
         this.rows = rows;
         this.ready = ready;
         this.inbox = inbox;

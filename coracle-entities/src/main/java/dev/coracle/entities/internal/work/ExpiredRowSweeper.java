@@ -19,7 +19,12 @@ public final class ExpiredRowSweeper {
     long keys;
 
     ExpiredRowSweeper(
-            UncommittedRowOverlay rows, DueTimeIndex index, EntityTimerStore timers, LongSupplier ids, long nowMillis, long keys) {
+            UncommittedRowOverlay rows,
+            DueTimeIndex index,
+            EntityTimerStore timers,
+            LongSupplier ids,
+            long nowMillis,
+            long keys) {
         this.rows = rows;
         this.index = index;
         this.timers = timers;

@@ -12,10 +12,10 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.model.StructureKeyNaming;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,7 +121,8 @@ final class Contender {
         return request.lease() != 0
                 ? CompletableFuture.completedFuture(request.lease())
                 : backend.once(new Request.Grant(0, DEFAULT_TTL_MILLIS))
-                        .thenApply(reply -> ((StoreResponse.OfLease) reply).lease().id());
+                        .thenApply(
+                                reply -> ((StoreResponse.OfLease) reply).lease().id());
     }
 
     private CompletableFuture<Enqueued> enqueue(long lease) {

@@ -49,7 +49,8 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
 
     public static KvRequest parseRange(byte[] bytes) throws CodecException {
         return new KvRequest(
-                Op.all(EtcdOperationCodec.GET.decode(bytes)), RANGE.decode(bytes).flag(SERIALIZABLE));
+                Op.all(EtcdOperationCodec.GET.decode(bytes)),
+                RANGE.decode(bytes).flag(SERIALIZABLE));
     }
 
     /** Checks whether a range request specifies a sort order. Without one, results ascend by the sort target. */

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param intake performs the task on the leader; null in the sender, whose route always encodes the task
  */
 public record DeliverMessagesTask(
-        InterGroupMessageBatch delivery, @Nullable IncomingMessageHandler<?> intake) implements LeaderTask<DeliveryReceipt> {
+        InterGroupMessageBatch delivery, @Nullable IncomingMessageHandler<?> intake)
+        implements LeaderTask<DeliveryReceipt> {
     @Override
     public CallKind kind() {
         return CallKind.DELIVER;

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param control performs the task on the leader; null in a client
  */
 public record EffectAdminTask(
-        Action action, String name, EffectId id, @Nullable EffectAdminRequestHandler control) implements LeaderTask<EffectsStatus> {
+        Action action, String name, EffectId id, @Nullable EffectAdminRequestHandler control)
+        implements LeaderTask<EffectsStatus> {
     /** The actions. The constants' names are part of the wire format. */
     public enum Action {
         STATUS,

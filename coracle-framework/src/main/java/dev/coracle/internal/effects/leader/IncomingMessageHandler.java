@@ -127,7 +127,8 @@ public final class IncomingMessageHandler<C> {
             MessagePayload message = MessagePayload.decode(item.payload());
             String refusal = "";
             try {
-                CommandAppendPreconditions needs = message.isReturn() ? CommandAppendPreconditions.USUAL : check(message);
+                CommandAppendPreconditions needs =
+                        message.isReturn() ? CommandAppendPreconditions.USUAL : check(message);
                 needed = needed.max(needs.version());
                 if (!needs.room()) {
                     addingNothing.add(item.id());

@@ -46,7 +46,8 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
         }
     }
 
-    private void deliver(EffectState.Batch batch, MessageRecipientSynchronizer.Target target, Reply<DeliveryReceipt> reply) {
+    private void deliver(
+            EffectState.Batch batch, MessageRecipientSynchronizer.Target target, Reply<DeliveryReceipt> reply) {
         InterGroupMessageBatch delivery = new InterGroupMessageBatch(
                 batch.origin().identity(),
                 batch.origin().group(),

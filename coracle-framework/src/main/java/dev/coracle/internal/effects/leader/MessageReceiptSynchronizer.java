@@ -31,7 +31,10 @@ public final class MessageReceiptSynchronizer {
      *     earlier leaders
      */
     public MessageReceiptSynchronizer(
-            EffectState state, MessageRecipientSynchronizer addresses, EffectProposer proposals, LongSupplier readyTerm) {
+            EffectState state,
+            MessageRecipientSynchronizer addresses,
+            EffectProposer proposals,
+            LongSupplier readyTerm) {
         this.state = state;
         this.addresses = addresses;
         this.proposals = proposals;

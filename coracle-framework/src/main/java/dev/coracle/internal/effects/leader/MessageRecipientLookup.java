@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;

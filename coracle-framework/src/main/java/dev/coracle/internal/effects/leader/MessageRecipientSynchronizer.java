@@ -2,9 +2,9 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.EffectState;
@@ -230,7 +230,8 @@ public final class MessageRecipientSynchronizer {
      * can happen because hosts that are bootstrapped again from the same member list get the same cluster ID, but
      * number their groups anew. Such a binding is recognized by a group ID that is too high for the current catalogue.
      */
-    private boolean isOfEarlierHosts(RecipientNameBinding binding, @Nullable CatalogueGroupRecord first, CatalogueState catalogue) {
+    private boolean isOfEarlierHosts(
+            RecipientNameBinding binding, @Nullable CatalogueGroupRecord first, CatalogueState catalogue) {
         return binding.cluster() == recipients.clusterId()
                 && binding.senderCluster() != ownCluster
                 && (first == null ? binding.group() >= catalogue.nextGroup() : binding.group() > first.id());

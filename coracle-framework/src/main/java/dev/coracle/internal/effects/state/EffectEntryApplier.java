@@ -216,7 +216,8 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
                     state.outboxes.closeGap(gap);
                 }
             } else if (entry instanceof EffectLogEntry.Release release) {
-                state.origin = new EffectSourceIdentity(origin.identity(), origin.group(), origin.active(), release.cluster());
+                state.origin =
+                        new EffectSourceIdentity(origin.identity(), origin.group(), origin.active(), release.cluster());
             } else {
                 OutboxQueue outbox =
                         state.outboxes.all().get(OutboxAddress.ofGroup(((EffectLogEntry.AcceptGap) entry).group()));

@@ -250,8 +250,8 @@ public final class EffectState {
         timers.stream()
                 .filter(isInRange)
                 .limit(MAX_DESCRIBED)
-                .forEach(timer -> found.add(
-                        "timer " + TimerNameCodec.shown(timer.name()) + " at " + Instant.ofEpochMilli(timer.timeMillis())));
+                .forEach(timer -> found.add("timer " + TimerNameCodec.shown(timer.name()) + " at "
+                        + Instant.ofEpochMilli(timer.timeMillis())));
         String text = String.join(", ", found.subList(0, Math.min(found.size(), MAX_DESCRIBED)));
         return found.isEmpty() ? "nothing" : MessagePayload.shortened(text).replaceAll("\\p{Cc}", " ");
     }
@@ -469,7 +469,8 @@ public final class EffectState {
         read.timers.read(in);
         read.keys.read(in);
         for (int left = version >= WITH_BINDINGS ? in.readInt() : 0; left > 0; left--) {
-            read.outboxes.bindings.put(in.readUTF(), new RecipientNameBinding(in.readLong(), in.readLong(), in.readLong()));
+            read.outboxes.bindings.put(
+                    in.readUTF(), new RecipientNameBinding(in.readLong(), in.readLong(), in.readLong()));
         }
         if (version >= WITH_DIGESTS) {
             read.digests.read(in);

@@ -23,7 +23,8 @@ public record MessageDeliveryPositions(long identity, Map<String, EffectId> deli
     }
 
     public static MessageDeliveryPositions read(ByteReader in) throws MalformedException {
-        MessageDeliveryPositions read = new MessageDeliveryPositions(in.int64("identity"), new TreeMap<>(), new TreeMap<>());
+        MessageDeliveryPositions read =
+                new MessageDeliveryPositions(in.int64("identity"), new TreeMap<>(), new TreeMap<>());
         for (int left = in.count("delivered", 1); left > 0; left--) {
             read.delivered.put(in.text("group"), PendingEffect.readId(in));
         }

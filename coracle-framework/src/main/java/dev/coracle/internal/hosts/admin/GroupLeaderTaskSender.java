@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Sends tasks from this host to the leaders of many groups, with limited concurrency. Used only on the root group's
  * worker.
  */
-record GroupLeaderTaskSender(CatalogueEditor editor, Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes) {
+record GroupLeaderTaskSender(
+        CatalogueEditor editor, Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes) {
     private static final int MAX_OPEN = 64;
 
     /**
@@ -29,7 +30,8 @@ record GroupLeaderTaskSender(CatalogueEditor editor, Function<CatalogueGroupReco
     private static final int MAX_ELECTION_TIMEOUTS = 5;
 
     /** A task for a group's leader, with the callbacks that receive its outcome on the worker. */
-    record Request<T>(CatalogueGroupRecord group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
+    record Request<T>(
+            CatalogueGroupRecord group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
 
     /**
      * Sends all requests, and runs {@code next} when they have all completed, which is by the deadline at the latest.

@@ -4,8 +4,8 @@ import dev.coracle.DeletionReport;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.effects.leader.EffectAdminTask;
 import dev.coracle.internal.effects.leader.EffectMemoryLimits;
 import dev.coracle.internal.effects.leader.EffectStatusReporter;
@@ -61,7 +61,11 @@ final class GroupOutboxDrainer {
      */
     private final Set<Target> working = new HashSet<>();
 
-    GroupOutboxDrainer(CatalogueEditor editor, GroupLeaderTaskSender leaders, List<CatalogueGroupRecord> groups, long deadlineNanos) {
+    GroupOutboxDrainer(
+            CatalogueEditor editor,
+            GroupLeaderTaskSender leaders,
+            List<CatalogueGroupRecord> groups,
+            long deadlineNanos) {
         this.editor = editor;
         this.leaders = leaders;
         this.groups = groups;
@@ -150,7 +154,8 @@ final class GroupOutboxDrainer {
         });
     }
 
-    private GroupLeaderTaskSender.Request<EffectsStatus> request(CatalogueGroupRecord group, EffectAdminTask.Action step) {
+    private GroupLeaderTaskSender.Request<EffectsStatus> request(
+            CatalogueGroupRecord group, EffectAdminTask.Action step) {
         String name = group.name();
         long closedMillis = TimeUnit.NANOSECONDS.toMillis(
                 2 * (deadlineNanos - editor.timing().nanoTime()));

@@ -7,11 +7,11 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
@@ -181,7 +181,8 @@ public final class GroupRecoverer {
          * Refuses the recovery if the remaining replicas may still form a majority. An unreachable replica always
          * counts as a voter, since the survivor's configuration may be stale.
          */
-        private void requireNoMajority(CatalogueGroupRecord row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
+        private void requireNoMajority(
+                CatalogueGroupRecord row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
             List<Long> voters = best.voters().isEmpty() ? row.staying() : best.voters();
             List<Long> alive = row.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host())

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.effects.GapReport;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.node.Reply;
 import java.util.Objects;

@@ -4,9 +4,9 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.GapReport;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.effects.leader.EffectAdminTask;
 import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.state.MessageDeliveryPositions;
@@ -39,7 +39,8 @@ final class MessageGapSearch {
             new TreeSet<>(Comparator.comparing(Gap::sender).thenComparing(Gap::recipient));
     private final Map<String, String> problems = new TreeMap<>();
 
-    MessageGapSearch(GroupLeaderTaskSender leaders, CatalogueState catalogue, Predicate<CatalogueGroupRecord> isRestored) {
+    MessageGapSearch(
+            GroupLeaderTaskSender leaders, CatalogueState catalogue, Predicate<CatalogueGroupRecord> isRestored) {
         this.leaders = leaders;
         this.catalogue = catalogue;
         this.isRestored = isRestored;
@@ -55,8 +56,9 @@ final class MessageGapSearch {
     }
 
     private boolean hasGoneGroups() {
-        Set<Long> living =
-                positions.values().stream().map(MessageDeliveryPositions::identity).collect(Collectors.toSet());
+        Set<Long> living = positions.values().stream()
+                .map(MessageDeliveryPositions::identity)
+                .collect(Collectors.toSet());
         return positions.values().stream()
                 .anyMatch(known -> catalogue.deleted() > 0
                         || (problems.isEmpty()

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.admin;
 
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.state.MessagePayload;
 import java.util.ArrayList;

@@ -76,7 +76,8 @@ public final class ReplicaRepair {
         return null;
     }
 
-    private void awaitForgotten(String group, CatalogueReplicaRecord replica, long deadlineNanos, Reply<VoidResult> reply) {
+    private void awaitForgotten(
+            String group, CatalogueReplicaRecord replica, long deadlineNanos, Reply<VoidResult> reply) {
         CatalogueGroupRecord row = editor.state().group(group);
         if (row == null || row.replicas().stream().noneMatch(each -> each.key() == replica.key())) {
             reply.done(VoidResult.DONE);

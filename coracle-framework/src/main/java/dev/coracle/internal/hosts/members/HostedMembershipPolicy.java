@@ -2,11 +2,11 @@ package dev.coracle.internal.hosts.members;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.request.LeaderMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.state.Membership;
@@ -54,7 +54,10 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      * may still list a replica that has since been replaced.
      */
     private static boolean listsAll(CatalogueGroupRecord row, List<Long> voters) {
-        return row.replicas().stream().map(CatalogueReplicaRecord::memberId).toList().containsAll(voters);
+        return row.replicas().stream()
+                .map(CatalogueReplicaRecord::memberId)
+                .toList()
+                .containsAll(voters);
     }
 
     /**

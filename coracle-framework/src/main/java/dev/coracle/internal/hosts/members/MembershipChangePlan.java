@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.members;
 
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;

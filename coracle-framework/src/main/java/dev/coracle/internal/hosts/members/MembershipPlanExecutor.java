@@ -48,7 +48,11 @@ final class MembershipPlanExecutor {
     /** The reason why the last change failed, or null if no change is left to make. */
     private volatile @Nullable String failure;
 
-    MembershipPlanExecutor(Supplier<CatalogueGroupRecord> row, ReplicaChangeReporter reports, World.Worker worker, MemberTiming timing) {
+    MembershipPlanExecutor(
+            Supplier<CatalogueGroupRecord> row,
+            ReplicaChangeReporter reports,
+            World.Worker worker,
+            MemberTiming timing) {
         this.row = row;
         this.reports = reports;
         this.worker = worker;

@@ -22,7 +22,11 @@ import java.util.List;
  * @param reply receives whether the leadership moved
  */
 record PreferredLeaderTransfer(
-        LeaderTaskContext local, LeaderRequestRouter route, List<Long> candidates, long deadlineNanos, Reply<Boolean> reply) {
+        LeaderTaskContext local,
+        LeaderRequestRouter route,
+        List<Long> candidates,
+        long deadlineNanos,
+        Reply<Boolean> reply) {
     void begin() {
         // If this replica is the only candidate, this read also shows that it keeps up.
         long readDeadlineNanos =

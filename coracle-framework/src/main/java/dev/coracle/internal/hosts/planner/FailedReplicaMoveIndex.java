@@ -20,7 +20,8 @@ final class FailedReplicaMoveIndex {
     FailedReplicaMoveIndex(HostPlacementInfoSet survey) {
         List<FailedReplicaMove> all = survey.failures();
         byGroup = all.stream().collect(Collectors.groupingBy(FailedReplicaMove::group));
-        recentByHost = all.stream().filter(FailedReplicaMove::recent).collect(Collectors.groupingBy(FailedReplicaMove::host));
+        recentByHost =
+                all.stream().filter(FailedReplicaMove::recent).collect(Collectors.groupingBy(FailedReplicaMove::host));
     }
 
     /** Returns a group's failed moves, oldest first. */

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
 import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
 import dev.coracle.wal.WalOptions;

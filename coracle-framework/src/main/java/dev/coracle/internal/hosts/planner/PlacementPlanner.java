@@ -2,12 +2,12 @@ package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupHostLayout;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -288,10 +288,12 @@ public final class PlacementPlanner {
      */
     private List<CatalogueGroupRecord> byUrgency() {
         Map<Boolean, List<CatalogueGroupRecord>> needy = state.groups().values().stream()
-                .sorted(Comparator.comparingInt(CatalogueGroupRecord::additions).thenComparingLong(CatalogueGroupRecord::id))
+                .sorted(Comparator.comparingInt(CatalogueGroupRecord::additions)
+                        .thenComparingLong(CatalogueGroupRecord::id))
                 .collect(Collectors.partitioningBy(
                         row -> row.assignment() != null && keepers(row).size() < replicasOf(row)));
-        Comparator<CatalogueGroupRecord> order = Comparator.<CatalogueGroupRecord, Boolean>comparing(row -> !missesCopy(row))
+        Comparator<CatalogueGroupRecord> order = Comparator.<CatalogueGroupRecord, Boolean>comparing(
+                        row -> !missesCopy(row))
                 .thenComparingInt(row -> survey.copies(row, state.hosts()))
                 .thenComparingInt(row -> failures.of(row).size())
                 .thenComparingLong(row -> -survey.sizeOf(row).bytes());
@@ -576,7 +578,8 @@ public final class PlacementPlanner {
         if (survey.agreedLeaderZone(state.hosts()).isEmpty()) {
             return;
         }
-        List<CatalogueGroupRecord> rows = movable.values().stream().flatMap(List::stream).toList();
+        List<CatalogueGroupRecord> rows =
+                movable.values().stream().flatMap(List::stream).toList();
         for (CatalogueGroupRecord row : rows) {
             long current = row.leaderHost();
             long best = loads.bestLeader(row.hosts(false));

@@ -4,8 +4,8 @@ import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.status.DefaultPlacementDetails;
 import dev.coracle.node.text.Phrase;
@@ -38,7 +38,8 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
                 details(ageOfMove, failures));
     }
 
-    private PlacementDetails details(Function<CatalogueGroupRecord, Duration> ageOfMove, FailedReplicaMoveIndex failures) {
+    private PlacementDetails details(
+            Function<CatalogueGroupRecord, Duration> ageOfMove, FailedReplicaMoveIndex failures) {
         Map<Long, PlacementDetails.Room> rooms = new HashMap<>();
         survey.profiles()
                 .forEach((id, profile) -> rooms.put(id, profile.figures().room()));

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -9,7 +9,8 @@ import dev.coracle.internal.request.RequestSubmitterContext;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link RequestSubmitterContext} of a host's own client for one group. */
-record HostClientRequestContext(LeaderRequestRouter route, ReplicaSlot slot, RaftNodeHolder host) implements RequestSubmitterContext {
+record HostClientRequestContext(LeaderRequestRouter route, ReplicaSlot slot, RaftNodeHolder host)
+        implements RequestSubmitterContext {
     @Override
     public <T extends @Nullable Object> RequestPromise<T> newPromise() {
         return slot.threads().callbacks().newPromise();

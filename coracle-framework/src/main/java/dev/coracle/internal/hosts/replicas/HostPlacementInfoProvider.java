@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
@@ -189,7 +189,8 @@ public record HostPlacementInfoProvider(
      */
     private static String shortage(long freeDiskBytes) {
         return freeDiskBytes >= 0 && freeDiskBytes < HostFreeCapacityCalculator.MIN_DISK_BYTES
-                ? "less than " + HostFreeCapacityCalculator.text(HostFreeCapacityCalculator.MIN_DISK_BYTES) + " of its disk are free"
+                ? "less than " + HostFreeCapacityCalculator.text(HostFreeCapacityCalculator.MIN_DISK_BYTES)
+                        + " of its disk are free"
                 : "";
     }
 }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.hosts.root.CatalogueEditor;
 import dev.coracle.internal.request.LeaderRequestRouter;

@@ -40,7 +40,11 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
     private boolean marked;
 
     IncomingReplicaCapacityGuard(
-            CatalogueReplicaRecord replica, boolean onDisk, MemberLifecycle lifecycle, HeapGauge heap, SharedReplicaFiles files) {
+            CatalogueReplicaRecord replica,
+            boolean onDisk,
+            MemberLifecycle lifecycle,
+            HeapGauge heap,
+            SharedReplicaFiles files) {
         this.lifecycle = lifecycle;
         this.heap = heap;
         this.files = files;
@@ -60,7 +64,8 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
     /** Aborts the replica if disk space runs so low that the other groups might soon have to refuse commands. */
     void checkDisk() {
         long freeBytes = ended ? -1 : files.usableBytes();
-        if (freeBytes >= 0 && freeBytes < (HostFreeCapacityCalculator.MIN_DISK_BYTES + WalOptions.DEFAULTS.lowSpaceBytes()) / 2) {
+        if (freeBytes >= 0
+                && freeBytes < (HostFreeCapacityCalculator.MIN_DISK_BYTES + WalOptions.DEFAULTS.lowSpaceBytes()) / 2) {
             var unused = giveUp("only " + HostFreeCapacityCalculator.text(freeBytes) + " of its host's disk were left");
         }
     }

@@ -8,9 +8,9 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.GroupMemberIdentity;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
@@ -24,13 +24,13 @@ import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.CodecTaskQueue;
-import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestSenderContext;
@@ -274,7 +274,8 @@ public final class ReplicaFactory {
                         Dialect.NATIVE,
                         row.clusterId(),
                         hosts.clusterName(),
-                        ClusterKindMatcher.moreSpecific(settings.kind, row.traits().kind()),
+                        ClusterKindMatcher.moreSpecific(
+                                settings.kind, row.traits().kind()),
                         placed.memberId(),
                         hosts.incarnation()),
                 new GroupContext.DialectRules(

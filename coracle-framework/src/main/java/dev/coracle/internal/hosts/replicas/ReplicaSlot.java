@@ -7,8 +7,8 @@ import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.effects.state.EffectSourceIdentity;
 import dev.coracle.internal.hosts.root.SupportedGroupTypesQuery;
@@ -213,8 +213,8 @@ public final class ReplicaSlot {
             refuse("its state machine or a listener cannot be created: " + e.getMessage(), e.thrown());
             return;
         }
-        String conflict =
-                current.traits().conflict(new ImmutableGroupProperties(plan.type().name(), settings.kind, settings.isOnDisk()));
+        String conflict = current.traits()
+                .conflict(new ImmutableGroupProperties(plan.type().name(), settings.kind, settings.isOnDisk()));
         if (conflict != null) {
             refuse("the group " + conflict, null);
             return;
@@ -479,7 +479,8 @@ public final class ReplicaSlot {
     private long lastSource() {
         StartedReplica last = state.started();
         GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
-        EffectSourceIdentity origin = engine == null ? null : engine.effects().state().origin();
+        EffectSourceIdentity origin =
+                engine == null ? null : engine.effects().state().origin();
         return origin != null && origin.active() ? origin.identity() : 0;
     }
 

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupNames;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,8 @@ public final class ReplicaSlotStatus {
     private final boolean deleted;
     private final ReplicaSlotState state;
 
-    ReplicaSlotStatus(String name, long host, @Nullable CatalogueGroupRecord row, boolean deleted, ReplicaSlotState state) {
+    ReplicaSlotStatus(
+            String name, long host, @Nullable CatalogueGroupRecord row, boolean deleted, ReplicaSlotState state) {
         this.name = name;
         this.host = host;
         this.row = row;

@@ -71,7 +71,8 @@ public final class ReplicaStatusCollector {
                         deadlineNanos,
                         ReplyCallbacks.of(
                                 status -> sample.complete(answered(slot, engine, status)),
-                                failure -> sample.complete(unanswered(slot, CatalogueReplicaRecord.namingHosts(failure.text())))));
+                                failure -> sample.complete(
+                                        unanswered(slot, CatalogueReplicaRecord.namingHosts(failure.text())))));
         return sample;
     }
 
@@ -81,7 +82,8 @@ public final class ReplicaStatusCollector {
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
         warnings.replaceAll(Objects.requireNonNull(slot.row())::namingHosts);
-        String unreadyReason = CatalogueReplicaRecord.namingHosts(replica.activity().unreadyReason());
+        String unreadyReason =
+                CatalogueReplicaRecord.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         EffectsStatus effects = engine.effects().status();
         GroupStatus status = new GroupStatus(
@@ -89,7 +91,9 @@ public final class ReplicaStatusCollector {
                 slot.type(),
                 clusterId(slot),
                 GroupStatus.State.RUNNING,
-                WarningClassifier.hearsNoLeader(unreadyReason) ? RawNode.NONE : CatalogueReplicaRecord.hostOf(replica.leader()),
+                WarningClassifier.hearsNoLeader(unreadyReason)
+                        ? RawNode.NONE
+                        : CatalogueReplicaRecord.hostOf(replica.leader()),
                 replica.term(),
                 replica.commit(),
                 replica.applied(),

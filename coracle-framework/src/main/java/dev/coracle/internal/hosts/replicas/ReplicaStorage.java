@@ -23,7 +23,11 @@ final class ReplicaStorage implements GroupStorage {
 
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
-    ReplicaStorage(SharedReplicaFiles host, CatalogueGroupRecord row, CatalogueReplicaRecord replica, StateMachine<?, ?> applied) {
+    ReplicaStorage(
+            SharedReplicaFiles host,
+            CatalogueGroupRecord row,
+            CatalogueReplicaRecord replica,
+            StateMachine<?, ?> applied) {
         this.host = host;
         this.row = row;
         this.replica = replica;

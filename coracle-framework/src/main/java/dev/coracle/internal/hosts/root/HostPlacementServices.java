@@ -2,13 +2,13 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.HostedMembershipPolicy;
+import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.ReplicaChangeReporter;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.local.RaftNodeHolder;
@@ -208,7 +208,8 @@ public final class HostPlacementServices {
     }
 
     private void update(HostedMembershipProtocol protocol) {
-        CatalogueGroupRecord row = state == null ? null : state.group(protocol.row().name());
+        CatalogueGroupRecord row =
+                state == null ? null : state.group(protocol.row().name());
         if (row != null && row.clusterId() == protocol.row().clusterId()) {
             protocol.onRow(row);
         }
@@ -255,7 +256,8 @@ public final class HostPlacementServices {
     }
 
     /** Creates a replica's membership protocol, which receives catalogue changes until the replica stops. */
-    public HostedMembershipProtocol protocol(CatalogueGroupRecord row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
+    public HostedMembershipProtocol protocol(
+            CatalogueGroupRecord row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
         HostedMembershipProtocol protocol = new HostedMembershipProtocol(
                 row,
                 group.node(),

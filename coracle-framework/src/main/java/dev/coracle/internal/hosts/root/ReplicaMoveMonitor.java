@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.hosts.planner.FailedReplicaMove;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
@@ -157,7 +157,8 @@ final class ReplicaMoveMonitor {
         return failed;
     }
 
-    private @Nullable String failureOf(CatalogueGroupRecord row, Move move, HostPlacementInfoSet answers, Set<Long> busyHosts) {
+    private @Nullable String failureOf(
+            CatalogueGroupRecord row, Move move, HostPlacementInfoSet answers, Set<Long> busyHosts) {
         long nowNanos = nanoTime.getAsLong();
         long patienceNanos = PATIENCE_TIMEOUTS * electionNanos;
         HostResourceReport.Arrival arrival = answers.arrivalOf(row);
@@ -197,7 +198,8 @@ final class ReplicaMoveMonitor {
     synchronized List<FailedReplicaMove> failures() {
         long nowNanos = nanoTime.getAsLong();
         return remembered.stream()
-                .map(each -> new FailedReplicaMove(each.group(), each.host(), each.reason(), nowNanos - each.untilNanos() < 0))
+                .map(each -> new FailedReplicaMove(
+                        each.group(), each.host(), each.reason(), nowNanos - each.untilNanos() < 0))
                 .toList();
     }
 

@@ -3,11 +3,11 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.membership.NativeMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -69,7 +69,8 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
         }
         return id == CatalogueReplicaRecord.hostOf(id)
                 ? super.additionRefusal(id, address, members)
-                : "id: " + Long.toUnsignedString(id) + " must be at most " + CatalogueReplicaRecord.MAX_HOST_ID + " for a host";
+                : "id: " + Long.toUnsignedString(id) + " must be at most " + CatalogueReplicaRecord.MAX_HOST_ID
+                        + " for a host";
     }
 
     @Override
@@ -178,8 +179,10 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
     }
 
     static String notReleased(long host, List<CatalogueGroupRecord> groups) {
-        String names =
-                groups.stream().limit(MAX_NAMED_GROUPS).map(CatalogueGroupRecord::name).collect(Collectors.joining(", "));
+        String names = groups.stream()
+                .limit(MAX_NAMED_GROUPS)
+                .map(CatalogueGroupRecord::name)
+                .collect(Collectors.joining(", "));
         String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
         return MemberIds.nameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
                 + " their replicas there yet: " + names + more;

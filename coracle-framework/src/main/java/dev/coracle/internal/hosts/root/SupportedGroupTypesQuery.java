@@ -57,7 +57,8 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     private final World.Worker worker;
     private final Duration timeout;
 
-    SupportedGroupTypesQuery(long host, GroupAddressBook contacts, Caller caller, World.Worker worker, MemberTiming timing) {
+    SupportedGroupTypesQuery(
+            long host, GroupAddressBook contacts, Caller caller, World.Worker worker, MemberTiming timing) {
         this.host = host;
         this.contacts = contacts;
         this.caller = caller;

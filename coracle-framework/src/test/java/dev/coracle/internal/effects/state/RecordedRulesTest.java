@@ -115,7 +115,8 @@ class RecordedRulesTest {
     void aStartIsRefusedOnlyWhereTheMemberHadAgreed(@TempDir Path directory) {
         EffectLogEntry.Digest recorded =
                 new Member(0, 1).command("a 100").rules.state().nextDigest(0);
-        VerifiedDigestIndexStore agreed = new VerifiedDigestIndexFile(World.real().disk(), directory.resolve("agreed"), 1);
+        VerifiedDigestIndexStore agreed =
+                new VerifiedDigestIndexFile(World.real().disk(), directory.resolve("agreed"), 1);
         new Member(0, 1, agreed).command("a 100").log(recorded);
         Member changed = new Member(0, 2, agreed).command("a 100");
         assertThat(changed.rules.mayPin()).isFalse();
@@ -123,7 +124,8 @@ class RecordedRulesTest {
         assertThat(new VerifiedDigestIndexFile(World.real().disk(), directory.resolve("agreed"), 2).read())
                 .isEqualTo(VerifiedDigestIndexStore.Range.EMPTY);
 
-        VerifiedDigestIndexStore warned = new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
+        VerifiedDigestIndexStore warned =
+                new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
         for (int start = 0; start < 2; start++) {
             Member follower = new Member(0, 2, warned).command("a 100");
             follower.log(recorded);
@@ -138,7 +140,8 @@ class RecordedRulesTest {
 
     @Test
     void aRecoveryKeepsOnlyARangeWithinItsLog(@TempDir Path directory) throws Exception {
-        VerifiedDigestIndexFile file = VerifiedDigestIndexFile.ofReplica(World.real().disk(), directory);
+        VerifiedDigestIndexFile file =
+                VerifiedDigestIndexFile.ofReplica(World.real().disk(), directory);
         file.replace(new VerifiedDigestIndexStore.Range(0, 9));
         file.beforeRecovery(10);
         assertThat(file.read().last()).isEqualTo(9);
@@ -148,7 +151,8 @@ class RecordedRulesTest {
 
     @Test
     void aRolledBackMemberStartsAlthoughTheNewerVersionHadAgreed(@TempDir Path directory) {
-        VerifiedDigestIndexStore store = new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
+        VerifiedDigestIndexStore store =
+                new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");
         EffectLogEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
         upgraded.log(recorded);

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.raft.ConfState;
@@ -32,7 +32,8 @@ class MembershipChangePlanTest {
 
     private MembershipChangePlan plan(ReplicaAssignment assignment, int hosts, Long... leaving) {
         List<CatalogueReplicaRecord> replicas = LongStream.rangeClosed(1, hosts)
-                .mapToObj(id -> new CatalogueReplicaRecord(id, 100 + id, List.of(leaving).contains(id)))
+                .mapToObj(id -> new CatalogueReplicaRecord(
+                        id, 100 + id, List.of(leaving).contains(id)))
                 .toList();
         return MembershipChangePlan.of(
                 new CatalogueGroupRecord(

@@ -9,11 +9,11 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.CatalogueCommand;
 import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
+import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
 import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
@@ -125,7 +125,8 @@ class PlacementPlannerTest {
 
     private void declare(String name, int shards, int replicas) {
         replicaCounts.put(name, replicas);
-        GroupDeclaration declared = new GroupDeclaration(name, shards, new ImmutableGroupProperties(name, "", false), 0);
+        GroupDeclaration declared =
+                new GroupDeclaration(name, shards, new ImmutableGroupProperties(name, "", false), 0);
         CatalogueCommand.Declare declare = new CatalogueCommand.Declare(List.of(declared), 1);
         apply(
                 replicas == 0
@@ -456,7 +457,9 @@ class PlacementPlannerTest {
         addHosts("");
         failures.add(new FailedReplicaMove(1, 4, "its new replica has stopped", true));
         settle();
-        assertThat(catalogue.state().groupsOn(4)).extracting(CatalogueGroupRecord::id).containsOnly(2L, 3L, 4L);
+        assertThat(catalogue.state().groupsOn(4))
+                .extracting(CatalogueGroupRecord::id)
+                .containsOnly(2L, 3L, 4L);
         assertThat(status().isSettled()).isTrue();
     }
 

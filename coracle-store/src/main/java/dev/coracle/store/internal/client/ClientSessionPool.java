@@ -2,8 +2,8 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.ClientSession;
 import dev.coracle.RaftException;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,7 +88,8 @@ final class ClientSessionPool {
         return reply;
     }
 
-    private void onAnswer(Slot slot, StoreResponse result, @Nullable Throwable failure, CompletableFuture<StoreResponse> reply) {
+    private void onAnswer(
+            Slot slot, StoreResponse result, @Nullable Throwable failure, CompletableFuture<StoreResponse> reply) {
         release(slot);
         if (failure == null) {
             reply.complete(result);

@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.client;
 
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

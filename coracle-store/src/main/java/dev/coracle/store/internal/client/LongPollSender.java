@@ -2,8 +2,8 @@ package dev.coracle.store.internal.client;
 
 import dev.coracle.RaftException;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
 import java.util.LinkedList;

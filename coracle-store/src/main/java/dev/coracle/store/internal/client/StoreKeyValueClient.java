@@ -9,10 +9,10 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.model.StructureKeyNaming;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
+import dev.coracle.store.internal.model.StoreResponse;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -107,7 +107,9 @@ public final class StoreKeyValueClient implements Keys {
 
     private <T extends Result> CompletableFuture<T> only(CompletableFuture<StoreResponse> ran, Class<T> type) {
         return result(
-                ran, reply -> type.cast(((StoreResponse.Ran) reply).result().results().get(0)));
+                ran,
+                reply ->
+                        type.cast(((StoreResponse.Ran) reply).result().results().get(0)));
     }
 
     @Override
@@ -117,7 +119,8 @@ public final class StoreKeyValueClient implements Keys {
 
     @Override
     public CompletableFuture<Lease> grant(Duration ttl) {
-        return result(once(new Request.Grant(0, StoreRequestValidator.ttlMillis("ttl", ttl))), StoreKeyValueClient::leaseOf);
+        return result(
+                once(new Request.Grant(0, StoreRequestValidator.ttlMillis("ttl", ttl))), StoreKeyValueClient::leaseOf);
     }
 
     @Override
@@ -146,8 +149,9 @@ public final class StoreKeyValueClient implements Keys {
     @Override
     public Watch watch(Span span, long fromRevision, Consumer<List<Event>> listener) {
         if (span.isEmpty() || span.key().isEmpty()) {
-            throw new IllegalArgumentException("span: " + StructureKeyNaming.quote(span.key()) + " to "
-                    + StructureKeyNaming.quote(span.end()) + " must begin with a key that is not empty, and end behind it");
+            throw new IllegalArgumentException(
+                    "span: " + StructureKeyNaming.quote(span.key()) + " to " + StructureKeyNaming.quote(span.end())
+                            + " must begin with a key that is not empty, and end behind it");
         }
         if (fromRevision <= 0) {
             throw new IllegalArgumentException("fromRevision: " + fromRevision + " must be greater than 0");

@@ -4,8 +4,8 @@ import dev.coracle.Raft;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -191,7 +191,8 @@ public final class StoreRequestSender {
                 StoreCallbackScheduler.failing(outcome));
     }
 
-    private void onFailure(Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<StoreResponse> outcome) {
+    private void onFailure(
+            Throwable failure, Sender sender, long deadlineNanos, CompletableFuture<StoreResponse> outcome) {
         RaftException raft = RaftException.of(failure);
         boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
                 && raft.certainty() != RaftException.Certainty.UNKNOWN;

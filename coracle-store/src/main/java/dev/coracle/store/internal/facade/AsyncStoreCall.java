@@ -1,8 +1,8 @@
 package dev.coracle.store.internal.facade;
 
 import dev.coracle.RaftException;
-import dev.coracle.store.internal.client.StoreResultFuture;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.client.StoreResultFuture;
 import dev.coracle.store.internal.client.TracedCall;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;

@@ -17,17 +17,17 @@ import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.client.StoreKeyValueClient;
-import dev.coracle.store.internal.client.StoreConnection;
-import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.client.StoreConnection;
+import dev.coracle.store.internal.client.StoreKeyValueClient;
+import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.client.WatchManager;
-import dev.coracle.store.internal.lock.LockListingService;
 import dev.coracle.store.internal.lock.LeaseKeeper;
+import dev.coracle.store.internal.lock.LockListingService;
 import dev.coracle.store.internal.lock.LockManager;
-import dev.coracle.store.internal.model.StructureKeyNaming;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -92,7 +92,8 @@ public final class DefaultStore implements Store {
         applicationKeys = StoreKeyValueClient.forApplication(requests, watches);
         keeper = new LeaseKeeper(requests, cluster, world.clock(), leaseTtl, processName);
         locks = new LockManager(requests, scheduler, keeper);
-        directory = new LockListingService(StoreKeyValueClient.forDirectory(requests, watches), roleCheck, scheduler, keeper);
+        directory = new LockListingService(
+                StoreKeyValueClient.forDirectory(requests, watches), roleCheck, scheduler, keeper);
     }
 
     /** Returns the member or client through which this store reaches the cluster. */

@@ -14,8 +14,8 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreMap;
 import dev.coracle.store.Watch;
 import dev.coracle.store.internal.client.StoreCallTracer;
-import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.WatchManager;
 import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
@@ -300,7 +300,8 @@ final class KeyBackedMap<V> implements StoreMap<V> {
             return values.decode(entry.value().toByteArray());
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "the value of " + StructureKeyNaming.quote(entry.key()) + " does not fit the map's codec: " + e.getMessage(),
+                    "the value of " + StructureKeyNaming.quote(entry.key()) + " does not fit the map's codec: "
+                            + e.getMessage(),
                     e);
         }
     }

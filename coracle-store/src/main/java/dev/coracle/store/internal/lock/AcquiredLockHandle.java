@@ -4,8 +4,8 @@ import dev.coracle.store.Compare;
 import dev.coracle.store.Hold;
 import dev.coracle.store.HoldLostException;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.client.StoreResultFuture;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.client.StoreResultFuture;
 import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.Optional;
@@ -173,10 +173,11 @@ final class AcquiredLockHandle implements Hold {
     }
 
     HoldLostException lostException() {
-        return new HoldLostException("the hold of " + StructureKeyNaming.quote(claim.key) + " with token " + token + " is lost: "
-                + end.getNow(Optional.empty())
-                        .orElse(claim.wasFoundDeleted() ? FOUND_DELETED : claim.lease.lossReason())
-                + ". Another process may have had it meanwhile");
+        return new HoldLostException(
+                "the hold of " + StructureKeyNaming.quote(claim.key) + " with token " + token + " is lost: "
+                        + end.getNow(Optional.empty())
+                                .orElse(claim.wasFoundDeleted() ? FOUND_DELETED : claim.lease.lossReason())
+                        + ". Another process may have had it meanwhile");
     }
 
     @Override

@@ -2,12 +2,12 @@ package dev.coracle.store.internal.lock;
 
 import dev.coracle.node.Clock;
 import dev.coracle.store.internal.client.IdempotentCommandResender;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -88,7 +88,8 @@ public final class LeaseKeeper {
     }
 
     private ProcessLease keep(StoreResponse.OfLease granted, long sentNanos) {
-        LockOwnerInfoPublisher presence = new LockOwnerInfoPublisher(granted.lease().id(), processName, requests);
+        LockOwnerInfoPublisher presence =
+                new LockOwnerInfoPublisher(granted.lease().id(), processName, requests);
         ProcessLease lease = new ProcessLease(granted, sentNanos, presence, clock);
         scheduler.schedule(new Renewals(lease, sentNanos)::tick, 0);
         return lease;
@@ -188,7 +189,8 @@ public final class LeaseKeeper {
                 nextNanos = scheduler.nanoTime();
                 return true;
             }
-            if (renewal.reply.join() instanceof StoreResponse.OfLease renewed && renewed.clusterId() == lease.clusterId) {
+            if (renewal.reply.join() instanceof StoreResponse.OfLease renewed
+                    && renewed.clusterId() == lease.clusterId) {
                 lease.confirm(renewal.sentNanos);
                 nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
             } else {

@@ -30,7 +30,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
 
     private static final Pattern OF_READ_WRITE =
             Pattern.compile(StructureKeyNaming.READ_WRITE_LOCKS + "([^/]+)/(read|write)/[^/]+");
-    private static final Pattern OF_SEMAPHORE = Pattern.compile(StructureKeyNaming.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
+    private static final Pattern OF_SEMAPHORE =
+            Pattern.compile(StructureKeyNaming.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
 
     /** The first holders and waiters of a lock in queue order, and the number of further keys that are not listed. */
     record Content(List<KeyValue> holders, List<KeyValue> waiters, long unlisted) {}
@@ -79,7 +80,11 @@ record LockKeyRange(Kind kind, String name, Span span) {
     private static List<Span> spans(String name, String end, Span shedLock) {
         String escaped = StructureKeyNaming.escapePrefix(name);
         return Stream.concat(
-                        Stream.of(name, escaped, StructureKeyNaming.READ_WRITE_LOCKS + escaped, StructureKeyNaming.SEMAPHORES + escaped)
+                        Stream.of(
+                                        name,
+                                        escaped,
+                                        StructureKeyNaming.READ_WRITE_LOCKS + escaped,
+                                        StructureKeyNaming.SEMAPHORES + escaped)
                                 .map(start -> Span.prefix(start + end)),
                         Stream.of(shedLock))
                 .distinct()
@@ -92,7 +97,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
      */
     Op.Txn read(int limit) {
         return kind == Kind.SEMAPHORE
-                ? Op.all(oldest(below(StructureKeyNaming.HELD), limit), oldest(below(StructureKeyNaming.WAITING), limit))
+                ? Op.all(
+                        oldest(below(StructureKeyNaming.HELD), limit), oldest(below(StructureKeyNaming.WAITING), limit))
                 : Op.all(oldest(span, 2L * limit));
     }
 

@@ -11,8 +11,8 @@ import dev.coracle.store.LockState;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
+import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -80,14 +80,19 @@ public final class LockListingService implements LockDirectory {
 
     private CompletableFuture<List<LockKeyRange>> queues(String name) {
         return new LockScan(
-                        keys, LockKeyRange.spansOfName(StructureKeyNaming.check(name)), name::equals, ByteString.EMPTY, MAX_LOCKS)
+                        keys,
+                        LockKeyRange.spansOfName(StructureKeyNaming.check(name)),
+                        name::equals,
+                        ByteString.EMPTY,
+                        MAX_LOCKS)
                 .run()
                 .thenApply(found -> {
                     if (found.next() != null) {
                         throw new StoreException(
                                 StoreException.Kind.RESULT_TOO_LARGE,
                                 "name: too many keys that are not a lock's begin with "
-                                        + StructureKeyNaming.quote(ByteString.copyFromUtf8(name + "/")) + "; name a lock");
+                                        + StructureKeyNaming.quote(ByteString.copyFromUtf8(name + "/"))
+                                        + "; name a lock");
                     }
                     return found.queues();
                 });

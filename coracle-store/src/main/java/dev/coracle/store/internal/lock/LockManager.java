@@ -11,9 +11,9 @@ import dev.coracle.store.Keys;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreActivity;
 import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreLogging;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.WatchManager;
 import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
@@ -68,7 +68,8 @@ public final class LockManager {
         return new LockPair(
                 QueueBasedLock.forReaders(
                         new AcquisitionQueue(new FifoLockGrantPolicy(readers, writers)), threadHolds, writers),
-                QueueBasedLock.forWriters(new AcquisitionQueue(new FifoLockGrantPolicy(writers, all)), threadHolds, readers));
+                QueueBasedLock.forWriters(
+                        new AcquisitionQueue(new FifoLockGrantPolicy(writers, all)), threadHolds, readers));
     }
 
     private record LockPair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
@@ -231,7 +232,11 @@ public final class LockManager {
 
         private void onLoss(LockAcquisition.Won won, String reason) {
             lostHolds.incrementAndGet();
-            LOG.warn("the hold of {} with token {} is lost: {}", StructureKeyNaming.quote(queue.key()), won.token(), reason);
+            LOG.warn(
+                    "the hold of {} with token {} is lost: {}",
+                    StructureKeyNaming.quote(queue.key()),
+                    won.token(),
+                    reason);
         }
     }
 }

@@ -6,11 +6,11 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreStatus;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,8 +92,8 @@ final class LockOwnerInfoPublisher {
         scheduler.whenDone(
                 requests.once(new Request.Write(new Op.Txn(txn.conditions(), success, txn.failure())), timeout),
                 (reply, failure) -> {
-                    boolean put =
-                            failure == null && ((StoreResponse.Ran) reply).result().succeeded();
+                    boolean put = failure == null
+                            && ((StoreResponse.Ran) reply).result().succeeded();
                     named.set(put);
                     if (put) {
                         outcome.complete(withoutLastResult((StoreResponse.Ran) reply));
@@ -117,7 +117,8 @@ final class LockOwnerInfoPublisher {
                 ran.clusterId(), new Result.Txn(ran.result().revision(), true, results.subList(0, results.size() - 1)));
     }
 
-    private static void complete(CompletableFuture<StoreResponse> outcome, StoreResponse reply, @Nullable Throwable failure) {
+    private static void complete(
+            CompletableFuture<StoreResponse> outcome, StoreResponse reply, @Nullable Throwable failure) {
         if (failure == null) {
             outcome.complete(reply);
         } else {
@@ -150,7 +151,9 @@ final class LockOwnerInfoPublisher {
                 .limit(MAX_GROUPS)
                 .toList();
         if (crowded && ended.isEmpty()) {
-            send(requests.ask(new Request.Status()), reply -> crowded = !hasRoom(((StoreResponse.Status) reply).status()));
+            send(
+                    requests.ask(new Request.Status()),
+                    reply -> crowded = !hasRoom(((StoreResponse.Status) reply).status()));
         } else {
             write(ended, crowded ? Map.of() : groups);
         }

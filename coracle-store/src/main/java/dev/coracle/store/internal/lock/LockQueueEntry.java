@@ -7,11 +7,11 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -105,7 +105,8 @@ final class LockQueueEntry {
         }
     }
 
-    private void onPlaced(@Nullable StoreResponse reply, @Nullable Throwable failure, CompletableFuture<Result.Txn> result) {
+    private void onPlaced(
+            @Nullable StoreResponse reply, @Nullable Throwable failure, CompletableFuture<Result.Txn> result) {
         if (failure == null) {
             StoreResponse.Ran ran = (StoreResponse.Ran) Objects.requireNonNull(reply);
             if (ran.clusterId() != lease.clusterId) {
@@ -174,7 +175,8 @@ final class LockQueueEntry {
                 (reply, failure) -> {
                     // Conclude that somebody else deleted the key only if the lease is still valid. Otherwise the lease
                     // may have expired and taken the key with it.
-                    foundDeleted |= failure == null && firstTry && deletedNothing((StoreResponse.Ran) reply) && lease.isValid();
+                    foundDeleted |=
+                            failure == null && firstTry && deletedNothing((StoreResponse.Ran) reply) && lease.isValid();
                     if (failure == null || !lease.isValid()) {
                         finish();
                     } else if (!requests.maybeRetry(failure, this::delete)) {

@@ -8,12 +8,12 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
+import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
-import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.model.StructureKeyNaming;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -147,7 +147,8 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
             String theirs = other.substring(named.key().size()).toStringUtf8().split("/", -1)[0];
             throw new StoreException(
                     StoreException.Kind.INVALID,
-                    "permits: " + permits + " differs from the " + StructureKeyNaming.quote(ByteString.copyFromUtf8(theirs))
+                    "permits: " + permits + " differs from the "
+                            + StructureKeyNaming.quote(ByteString.copyFromUtf8(theirs))
                             + " with which others hold or await " + StructureKeyNaming.quote(named.key())
                             + "; use the same number everywhere, or wait until nobody uses the semaphore");
         }

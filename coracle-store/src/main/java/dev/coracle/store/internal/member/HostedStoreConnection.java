@@ -9,8 +9,8 @@ import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +46,8 @@ public final class HostedStoreConnection implements StoreConnection {
 
     /** Returns this host's replica of the store, or empty if none is running. */
     public Optional<RunningStoreMember> local() {
-        return host.service(HostedStoreService.GROUP, HostedStoreService.TYPE).map(service -> ((HostedStoreService) service).member());
+        return host.service(HostedStoreService.GROUP, HostedStoreService.TYPE)
+                .map(service -> ((HostedStoreService) service).member());
     }
 
     /** Returns a future that completes when the store is closed. */

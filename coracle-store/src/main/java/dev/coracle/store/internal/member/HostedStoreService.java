@@ -6,8 +6,8 @@ import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.World;
 import dev.coracle.store.internal.client.TracedCall;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.wire.Wire;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package dev.coracle.store.internal.member;
 
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -24,7 +24,8 @@ final class LocalWriteLimiter {
     }
 
     /** Sends one attempt of a write, or refuses it as retryable, as a leader would, if too many are in flight. */
-    CompletableFuture<StoreResponse> pace(Request request, StoreState state, Supplier<CompletableFuture<StoreResponse>> send) {
+    CompletableFuture<StoreResponse> pace(
+            Request request, StoreState state, Supplier<CompletableFuture<StoreResponse>> send) {
         long cost = WriteHeapCostEstimator.of(request);
         HeapBudget tightest = cost == 0 ? null : gate.tightest(state);
         if (tightest == null) {

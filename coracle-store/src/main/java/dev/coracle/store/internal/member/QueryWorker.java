@@ -235,7 +235,8 @@ final class QueryWorker {
          * @return false if {@code seen} is no longer the latest state
          * @throws StoreException if the limit on waiting queries has been reached
          */
-        boolean maybeWait(StoreState seen, List<Span> spans, StoreResponse nothingYet, KeyChangeWaiters.Listener again) {
+        boolean maybeWait(
+                StoreState seen, List<Span> spans, StoreResponse nothingYet, KeyChangeWaiters.Listener again) {
             if (now() >= waitEndNanos) {
                 complete(nothingYet);
                 return true;

@@ -2,9 +2,9 @@ package dev.coracle.store.internal.member;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.store.Op;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 
 /**
  * A small amount of extra heap that keeps locks working while the store is full and other writes are refused. Its usage

@@ -9,14 +9,14 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.LongPollKind;
-import dev.coracle.store.internal.model.WatchEventPageReader;
 import dev.coracle.store.internal.model.LeaseState;
 import dev.coracle.store.internal.model.ReadEvaluator;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.RevisionHistory;
 import dev.coracle.store.internal.model.StoreRequestValidator;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
+import dev.coracle.store.internal.model.WatchEventPageReader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +38,11 @@ public final class StoreQueryHandler {
     private final QueryWorker turns;
 
     StoreQueryHandler(
-            KeyChangeWaiters waiters, LeaseExpiryTracker leases, LockQueueIndex queues, World.Threads threads, Clock clock) {
+            KeyChangeWaiters waiters,
+            LeaseExpiryTracker leases,
+            LockQueueIndex queues,
+            World.Threads threads,
+            Clock clock) {
         this.waiters = waiters;
         this.leases = leases;
         this.queues = queues;
@@ -91,9 +95,11 @@ public final class StoreQueryHandler {
     private StoreResponse read(StoreState state, Request request) {
         StoreRequestValidator.check(request);
         if (request instanceof Request.Read read) {
-            return new StoreResponse.Ran(state.clusterId(), ReadEvaluator.bounded().read(state, read.txn()));
+            return new StoreResponse.Ran(
+                    state.clusterId(), ReadEvaluator.bounded().read(state, read.txn()));
         } else if (request instanceof Request.Page page) {
-            return new StoreResponse.Ran(state.clusterId(), ReadEvaluator.paged().read(state, Op.all(page.get())));
+            return new StoreResponse.Ran(
+                    state.clusterId(), ReadEvaluator.paged().read(state, Op.all(page.get())));
         } else if (request instanceof Request.Inspect inspect) {
             LeaseState lease = state.lease(inspect.id());
             List<ByteString> keys = inspect.withKeys() ? ReadEvaluator.bounded().keysOf(lease) : List.of();
@@ -123,7 +129,8 @@ public final class StoreQueryHandler {
                 leases.prefer(before.lease());
                 spans.add(Span.of(before.key()));
             }
-            if (answer.maybeWait(state, spans, StoreResponse.Turn.WAITING, (next, quiet) -> awaitTurn(next, turn, answer))) {
+            if (answer.maybeWait(
+                    state, spans, StoreResponse.Turn.WAITING, (next, quiet) -> awaitTurn(next, turn, answer))) {
                 return;
             }
         }

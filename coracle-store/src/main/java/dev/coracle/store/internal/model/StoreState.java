@@ -62,7 +62,8 @@ public record StoreState(
             if (lease != null) {
                 byId.put(lease.id(), lease.withKeys(lease.keys().plus(entry.key())));
             } else if (entry.lease() != 0) {
-                throw new IllegalArgumentException("key " + StructureKeyNaming.quote(entry.key()) + " has an unknown lease");
+                throw new IllegalArgumentException(
+                        "key " + StructureKeyNaming.quote(entry.key()) + " has an unknown lease");
             }
         }
         return new StoreState(

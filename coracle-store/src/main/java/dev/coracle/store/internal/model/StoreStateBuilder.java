@@ -128,7 +128,8 @@ final class StoreStateBuilder {
         if (old == null && (put.keepValue() || put.keepLease())) {
             throw new StoreException(
                     StoreException.Kind.KEY_NOT_FOUND,
-                    "key: " + StructureKeyNaming.quote(put.key()) + " does not exist, so its value or lease cannot be kept");
+                    "key: " + StructureKeyNaming.quote(put.key())
+                            + " does not exist, so its value or lease cannot be kept");
         }
         long lease = put.ttlMillis() == 0
                 ? put.lease()

@@ -107,7 +107,8 @@ public final class StoreStateTransition {
     private StoreResponse commit(StoreStateBuilder draft, LeaseState lease) {
         commit(draft);
         Duration ttl = Duration.ofMillis(lease.ttlMillis());
-        return new StoreResponse.OfLease(state.clusterId(), state.revision(), new Lease(lease.id(), ttl, ttl, List.of()));
+        return new StoreResponse.OfLease(
+                state.clusterId(), state.revision(), new Lease(lease.id(), ttl, ttl, List.of()));
     }
 
     private void age(Request.Aging aging) {

@@ -9,8 +9,8 @@ import dev.coracle.store.Result;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 
@@ -146,7 +146,8 @@ final class ReplyCodec implements Codec<StoreResponse> {
                         in.number(5),
                         new StoreLimits(in.number(6), in.number(7))));
             case TURN -> in.constant(0, StoreResponse.Turn.values());
-            case CHANGES -> new StoreResponse.Changes(in.events, new Request.Cursor(in.number(0), in.number(1), in.number(2)));
+            case CHANGES ->
+                new StoreResponse.Changes(in.events, new Request.Cursor(in.number(0), in.number(1), in.number(2)));
             default -> throw in.unknownKind();
         };
     }

@@ -5,9 +5,9 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.ProtobufReader;
 import dev.coracle.store.Op;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
+import dev.coracle.store.internal.model.StoreResponse;
 import org.jspecify.annotations.Nullable;
 
 /** Provides the codecs of the store's requests and replies, and enforces the size limit of requests. */

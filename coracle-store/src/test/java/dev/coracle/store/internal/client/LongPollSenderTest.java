@@ -12,8 +12,8 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -158,7 +158,8 @@ class LongPollSenderTest implements StoreConnection {
                         : CompletableFuture.completedFuture(
                                 asked.size() % 2 == 1
                                         ? FULL
-                                        : new StoreResponse.Changes(List.of(event), new Request.Cursor(0, revision + 1, 0)));
+                                        : new StoreResponse.Changes(
+                                                List.of(event), new Request.Cursor(0, revision + 1, 0)));
             };
             List<Long> heard = new ArrayList<>();
 

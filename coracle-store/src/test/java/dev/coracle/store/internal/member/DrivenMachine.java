@@ -5,8 +5,8 @@ import dev.coracle.EntryInfo;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.DrivenThreads;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

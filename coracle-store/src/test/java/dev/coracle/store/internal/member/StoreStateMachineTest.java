@@ -8,9 +8,9 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
 import dev.coracle.store.internal.model.Applying;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.wire.StoreSnapshotFormat;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -42,7 +42,8 @@ class StoreStateMachineTest extends DrivenMachine {
             Span span = List.of(Span.of(keys.get()), Span.prefix(keys.get()), new Span(keys.get(), keys.get()))
                     .get(round % 3);
             ByteString key = keys.get();
-            CompletableFuture<StoreResponse> answer = changes(span, machine.state().revision() + 1);
+            CompletableFuture<StoreResponse> answer =
+                    changes(span, machine.state().revision() + 1);
 
             write(Op.put(key, ByteString.EMPTY));
 

@@ -58,7 +58,9 @@ public final class Applying {
     }
 
     public long grant(long ttlMillis) {
-        return ((StoreResponse.OfLease) apply(new Request.Grant(0, ttlMillis))).lease().id();
+        return ((StoreResponse.OfLease) apply(new Request.Grant(0, ttlMillis)))
+                .lease()
+                .id();
     }
 
     /** The kind of a refusal, which must have changed nothing. */

@@ -260,7 +260,8 @@ class KeysModelTest {
         store.time = Instant.EPOCH;
         store.apply(new Request.Begin(9));
         assertThat(store.state.revision()).isEqualTo(5001);
-        assertThatThrownBy(() -> WatchEventPageReader.read(store.state, Span.all(), new Request.Cursor(8, 6000, 0), false))
+        assertThatThrownBy(
+                        () -> WatchEventPageReader.read(store.state, Span.all(), new Request.Cursor(8, 6000, 0), false))
                 .hasMessageContaining("compacted");
     }
 }

@@ -14,10 +14,10 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.internal.model.Applying;
-import dev.coracle.store.internal.model.WatchEventPageReader;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
+import dev.coracle.store.internal.model.WatchEventPageReader;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -85,7 +85,8 @@ class WireTest {
         replies.add(new StoreResponse.Status(store.state.status()));
         replies.addAll(List.of(StoreResponse.Turn.values()));
         replies.add(WatchEventPageReader.read(store.state, Span.all(), new Request.Cursor(0, 3, 1), true));
-        replies.add(new StoreResponse.OfLease(7, 4, new Lease(5, Duration.ofSeconds(2), Duration.ZERO, List.of(bytes("a")))));
+        replies.add(new StoreResponse.OfLease(
+                7, 4, new Lease(5, Duration.ofSeconds(2), Duration.ZERO, List.of(bytes("a")))));
     }
 
     private static byte[] snapshot(StoreState state) throws IOException {

@@ -9,8 +9,8 @@ import dev.coracle.store.Store;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.StoreStateMachine;
-import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.wire.Wire;
 import dev.coracle.testkit.internal.base.Timing;
 import dev.coracle.testkit.internal.world.Host;
@@ -41,7 +41,8 @@ public final class StoreCluster {
     public StoreCluster(
             Processes processes,
             Duration leaseTtl,
-            UnaryOperator<RaftBuilder<Request, StoreResponse, ? extends StateMachine<Request, StoreResponse>>> settings) {
+            UnaryOperator<RaftBuilder<Request, StoreResponse, ? extends StateMachine<Request, StoreResponse>>>
+                    settings) {
         this.processes = processes;
         this.leaseTtl = leaseTtl;
         stores = Store.builder().leaseTtl(leaseTtl).requestTimeout(Timing.REQUEST_TIMEOUT);
@@ -59,7 +60,8 @@ public final class StoreCluster {
     private void open(int host) {
         SimProcess process = processes.process(host);
         World world = process.world();
-        RunningStoreMember member = new RunningStoreMember(Objects.requireNonNull(cluster.member(host)), machine(host), world);
+        RunningStoreMember member =
+                new RunningStoreMember(Objects.requireNonNull(cluster.member(host)), machine(host), world);
         Store store = new DefaultStore(member, world, leaseTtl, Timing.REQUEST_TIMEOUT);
         members.put(host, store);
         afterStart.accept(process, store);

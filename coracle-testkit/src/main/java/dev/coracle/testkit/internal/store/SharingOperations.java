@@ -9,8 +9,8 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.store.internal.model.Keyspace;
+import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.testkit.Invariant;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,8 +36,10 @@ final class SharingOperations {
     private static final Span SEMAPHORE_SPAN = Span.prefix(StructureKeyNaming.SEMAPHORES + SEMAPHORE + "/");
 
     /** The key ranges of all locks and semaphores that these operations use. */
-    static final List<Span> SPANS =
-            List.of(Span.prefix(LOCK + "/"), Span.prefix(StructureKeyNaming.READ_WRITE_LOCKS + READ_WRITE_LOCK), SEMAPHORE_SPAN);
+    static final List<Span> SPANS = List.of(
+            Span.prefix(LOCK + "/"),
+            Span.prefix(StructureKeyNaming.READ_WRITE_LOCKS + READ_WRITE_LOCK),
+            SEMAPHORE_SPAN);
 
     private static final Duration WORK = Duration.ofMillis(20);
 
