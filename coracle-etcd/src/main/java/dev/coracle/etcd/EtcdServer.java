@@ -76,8 +76,8 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         /**
-         * Sets the client URLs that the member list advertises for this server. The default is the listen URLs, with
-         * {@code 0.0.0.0} or {@code [::]} replaced by the host of the member's Raft address.
+         * Sets the client URLs that etcd's {@code MemberList} call reports for this server. The default is the listen
+         * URLs, with {@code 0.0.0.0} or {@code [::]} replaced by the host of the member's Raft address.
          *
          * @throws IllegalArgumentException if a URL does not have the form {@code http://host:port} or
          *     {@code https://host:port}
@@ -125,8 +125,8 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         /**
-         * Sets whether to serve {@code MoveLeader}, which lets any client transfer the leadership. The default is
-         * false.
+         * Sets whether to serve etcd's {@code MoveLeader} call, which lets any client transfer the Raft leadership to
+         * another member. The default is false.
          */
         public Builder allowMoveLeader(boolean allowed) {
             allowMoveLeader = allowed;
@@ -160,7 +160,7 @@ public final class EtcdServer implements AutoCloseable {
             return this;
         }
 
-        /** Sets a test hook that runs before each processing step of a call. */
+        /** Sets a hook that runs before each step in the processing of a gRPC call. Used by tests. */
         Builder beforeStep(Runnable value) {
             beforeStep = value;
             return this;
@@ -282,7 +282,7 @@ public final class EtcdServer implements AutoCloseable {
         return List.copyOf(urls);
     }
 
-    /** Returns the number of admitted calls and streams. Used by tests. */
+    /** Returns the number of gRPC calls and streams that the server is currently handling. Used by tests. */
     int calls() {
         return methods.calls();
     }

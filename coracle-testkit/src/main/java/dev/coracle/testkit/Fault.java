@@ -11,8 +11,8 @@ public enum Fault {
     /** A process is killed, as by a signal. Its host keeps running, so unsynced writes survive. */
     KILL,
     /**
-     * A member's process is killed and restarted several times in quick succession. After the last restart, messages
-     * that were sent to the member earlier are delivered again.
+     * A member's process is killed and restarted several times in quick succession. After the last restart, the network
+     * redelivers old messages that were sent to the member before the restarts.
      */
     CRASH_LOOP,
     /** A member is closed in an orderly way, by {@code Raft.close}. */
@@ -129,8 +129,8 @@ public enum Fault {
      */
     SECOND_CLUSTER,
     /**
-     * The member that created the cluster loses its disk. A supervisor keeps restarting that member with its original
-     * settings, which tell a member with an empty disk to create a new cluster.
+     * The member that bootstrapped the cluster loses its disk. A supervisor keeps restarting that member with its
+     * original settings, so the member may wrongly bootstrap a second cluster.
      */
     EMPTY_FOUNDER,
     /** An operator asks to promote a learner that is down, is isolated or has a hanging disk. */
@@ -161,8 +161,10 @@ public enum Fault {
     REFUSALS,
     /**
      * A state machine's next few attempts to write a checkpoint (a snapshot made of files) throw an exception,
-     * sometimes halfway through. This fault and those up to {@link #NEW_LEADER_IN_TRANSFER} are injected only by
-     * {@link Simulation#ofRegistersOnDisk} and {@link Simulation#ofHosts()}.
+     * sometimes halfway through.
+     *
+     * <p>The faults from this constant through {@link #NEW_LEADER_IN_TRANSFER} need an on-disk state machine, so only
+     * {@link Simulation#ofRegistersOnDisk} and {@link Simulation#ofHosts()} inject them.
      */
     FAILED_CHECKPOINT,
     /** A host loses power while its member writes or receives a checkpoint (a snapshot made of files). */
@@ -185,27 +187,29 @@ public enum Fault {
     /** Reading one file of the leader's checkpoint fails for a while. */
     UNREADABLE_CHECKPOINT,
     /**
-     * The leader changes while a follower is slowly receiving a checkpoint. The follower's disk is also limited: it has
-     * space for only two copies of the state machine's data.
+     * The leader changes while a follower is slowly receiving a checkpoint (a snapshot made of files). At the same
+     * time, the follower's disk has space for only two copies of the state machine's data.
      */
     NEW_LEADER_IN_TRANSFER,
     /**
-     * One replica is closed while its host keeps running. This fault and those up to {@link #NEW_GROUPS} are injected
-     * only in simulations of multi-group hosts.
+     * One replica is closed while its host keeps running.
+     *
+     * <p>The faults from this constant through {@link #NEW_GROUPS} are injected only in simulations of hosts that run
+     * several Raft groups.
      */
     CLOSE_REPLICA,
     /** A bit flips in a file that holds one replica's log entries, or that file disappears. */
     ROTTEN_GROUP_FILE,
     /**
-     * For a while, all messages of the root group, which stores the list of groups, are lost, so that it has no
-     * majority. The other groups must stay available.
+     * For a while, all Raft messages of the root group (the group that stores the cluster's list of groups) are lost,
+     * so the root group has no majority. The other groups must stay available.
      */
     SILENT_ROOT,
     /**
      * One group's state machine hangs on all hosts while requests for it pile up. The other groups must stay available.
      */
     HANGING_GROUP,
-    /** The hosts declare additional groups in a rolling restart. */
+    /** The hosts go through a rolling restart, in which each host is configured with additional Raft groups. */
     NEW_GROUPS,
     /**
      * For a while, a host's name resolves to a different host, as with a stale DNS record. Connections that are opened

@@ -7,7 +7,8 @@ public enum Invariant {
     /** A member votes for at most one candidate in a term, and remembers its term and vote across restarts (§5.2). */
     ONE_VOTE_A_TERM,
     /**
-     * Each member id is only ever used with one data directory. No member runs with the same id on another directory.
+     * A member ID is only ever used with one data directory. For example, a member whose disk was wiped never runs
+     * under its old ID.
      */
     ONE_DIRECTORY_AN_ID,
     /**
@@ -51,8 +52,8 @@ public enum Invariant {
     OWN_INVARIANTS,
     /**
      * A member that is started on an outdated copy of its data directory must stop. This is required only if the
-     * cluster can know that the copy is outdated. The cluster can know if, after the copy was made, the member ran on
-     * the original directory and was seen by another member that is still running.
+     * cluster can detect the copy: the member must have run on the original directory after the copy was made, and
+     * another member that saw it then must still be running.
      */
     COPIES_REFUSED,
     /** No member rejects its files as damaged unless a fault has damaged them. */
@@ -84,9 +85,9 @@ public enum Invariant {
      */
     NEW_VOTERS_STORE,
     /**
-     * Separate clusters never get mixed up: a request meant for one cluster is never served by another. Also, a member
-     * that has lost its disk may found a new cluster by mistake. That member must stop permanently as soon as a member
-     * of the original cluster contacts it.
+     * A request that is meant for one cluster is never served by another cluster. In addition, if a member that has
+     * lost its disk bootstraps a new cluster by mistake, it stops permanently as soon as a member of the original
+     * cluster contacts it.
      */
     CLUSTERS_APART,
     /**
@@ -106,9 +107,9 @@ public enum Invariant {
      */
     EQUAL_STATES_VERIFY,
     /**
-     * No member has to apply a log entry that needs a newer version of the application, or of Coracle's features, than
-     * the member has. At each log index, all members agree on which Coracle features the whole cluster supports, and
-     * the command there needs no others.
+     * A member never has to apply a log entry that needs a newer application version or Coracle data format than the
+     * member supports. All members agree on the minimum format that the cluster requires at each log index, and the
+     * command at that index needs no newer format.
      */
     VERSIONS_SUFFICE,
     /**
@@ -175,22 +176,30 @@ public enum Invariant {
     STATE_FITS_HEAPS,
     /**
      * While a client validly holds the write lock of a read-write lock, no other client validly holds its read lock or
-     * its write lock. The exceptions are those of {@link #ONE_VALID_HOLD}.
+     * its write lock. As with {@link #ONE_VALID_HOLD}, this is not required after a clock jump, a deletion of the
+     * lock's key, or a restore to an older state.
      */
     WRITERS_ARE_ALONE,
     /**
-     * A semaphore never has more valid holds than permits, and all its holders agree on the number of permits. The
-     * exceptions are those of {@link #ONE_VALID_HOLD}.
+     * A semaphore never has more valid holders than permits, and all its holders agree on the number of permits. As
+     * with {@link #ONE_VALID_HOLD}, this is not required after a clock jump, a deletion of a holder's key, or a restore
+     * to an older state.
      */
     PERMITS_SUFFICE,
-    /** Canceling the future of a lock or permit request, at any moment, leaves no key behind in the store. */
+    /**
+     * If a client cancels a pending attempt to acquire a lock or permit, at any moment, no key for that attempt remains
+     * in the store.
+     */
     CANCELLING_FREES,
     /**
-     * When an operator force-releases a lock, only the hold with the given fencing token ends. A connected holder
-     * notices the loss in time, and keeps its other locks.
+     * When an operator force-releases a lock, only the holder with the given fencing token loses it. If that holder is
+     * connected to the cluster, it notices the loss in time, and it keeps its other locks.
      */
     FREED_HOLDS_END,
-    /** Hosts never reuse a group ID, a group's cluster ID, a replica's key in the shared log, or a member ID. */
+    /**
+     * A cluster of hosts never reuses an identifier. This applies to group IDs, the groups' cluster IDs, member IDs,
+     * and the keys that identify replicas in a host's shared log.
+     */
     NUMBERS_USED_ONCE,
     /** A request is served only by the group that it was sent to, and a key always selects the same shard. */
     REQUESTS_REACH_THEIR_GROUP,
@@ -202,20 +211,21 @@ public enum Invariant {
      */
     LEADERS_SPREAD,
     /**
-     * A running member does not stop because the disk is full when it writes its log or its member list. The one
-     * exception is a disk that fills up while the log is preallocating space after records that are not yet synced.
+     * A full disk does not stop a running member: if the member cannot write its log or its member list, it waits for
+     * free space. It may stop only if the disk fills up while the log file is being extended and the log has unsynced
+     * records.
      */
     FULL_DISKS_WAIT,
 
     /**
-     * A working group never loses its majority if the operator stops a host only when {@code canStop} allows it, or
-     * only when all hosts are ready.
+     * A working group never loses its majority during maintenance, provided that the operator follows one of two rules:
+     * stop a host only when {@code canStop} allows it, or stop a host only when all hosts are ready.
      */
     MAINTENANCE_KEEPS_MAJORITY,
 
     /**
-     * After all faults have ended, a rolling restart or replacement that waits for readiness and {@code canStop}
-     * eventually finishes, even if one group has stopped.
+     * After all faults have ended, an operator can complete a rolling restart or replacement of all hosts, even if one
+     * group has stopped. The operator's waits for readiness and for {@code canStop} never block forever.
      */
     MAINTENANCE_ENDS,
 
@@ -234,7 +244,10 @@ public enum Invariant {
      */
     EVENTS_ARRIVE_IN_ORDER,
 
-    /** A cluster that was restored from a backup publishes no events until its publishers are released. */
+    /**
+     * A cluster that was restored from a backup publishes no events until an operator resumes publishing with
+     * {@code releasePublishers}.
+     */
     RESTORED_EVENTS_WAIT,
 
     /**
@@ -256,14 +269,15 @@ public enum Invariant {
     EFFECTS_BOUNDED,
 
     /**
-     * After all faults have ended, all pending events, timers and messages are processed, even if groups at their
-     * backlog limit send to each other in a cycle.
+     * After all faults have ended, all pending events, timers and messages are processed. There is no deadlock even if
+     * groups whose outgoing queues are full send messages to each other in a cycle.
      */
     EFFECTS_COMPLETE,
 
     /**
-     * A move adds the new replica before it removes the old one. A voter leaves a group only if the remaining voters
-     * meet the configured number of replicas, unless there were too few hosts.
+     * When a replica moves to another host, the new replica is added before the old one is removed. A voter is removed
+     * from a group only if the group keeps its configured number of voters, unless there are too few hosts for that
+     * number.
      */
     MOVES_ADD_FIRST,
 
@@ -274,8 +288,8 @@ public enum Invariant {
     PLACEMENT_SETTLES,
 
     /**
-     * With three zones, each group that has a configured number of replicas survives the loss of any one zone, even
-     * while replicas are being moved.
+     * If the hosts are spread over three availability zones, each group that has a configured number of replicas
+     * survives the loss of any one zone, even while replicas are being moved.
      */
     ZONES_ARE_DISPENSABLE,
 
@@ -289,14 +303,14 @@ public enum Invariant {
     ENDED_GROUPS_ARE_SILENT,
 
     /**
-     * A client never reaches a new group that has reused the name of the client's deleted group. No message is applied
-     * twice, or both applied and returned.
+     * If a group is deleted and a new group reuses its name, clients of the deleted group never reach the new one. A
+     * message to such a group is never applied twice, and never both applied and returned to its sender.
      */
     SUCCESSORS_ARE_APART,
 
     /**
-     * A group that was created or restored at run time keeps every command that it acknowledged, and each message is
-     * either delivered or returned.
+     * A group that was created or restored at run time keeps every command that it acknowledged. Each message that is
+     * sent to or from such a group is either delivered or returned to its sender.
      */
     CREATED_GROUPS_KEEP_ALL,
 
@@ -307,8 +321,9 @@ public enum Invariant {
     MAJORITY_TIME,
 
     /**
-     * In the bank workload, the total amount of money is correct and every event is published, unless an operator's
-     * command or the status has reported the loss.
+     * In the simulated bank application, no money and no event is lost silently. The total amount of money is correct
+     * and every event is published, unless the output of an operator's command or the cluster's status has reported the
+     * loss.
      */
     LOSSES_ARE_REPORTED,
 
@@ -316,11 +331,14 @@ public enum Invariant {
     MOVES_FIT,
 
     /**
-     * A host aborts an incoming replica move before its heap is full, if the replica turns out to be larger than
-     * estimated.
+     * If a replica that is being moved to a host turns out to be larger than estimated, that host aborts the move
+     * before its heap is full.
      */
     HEAPS_KEEP_ROOM,
 
-    /** A host is not ready while one of its replicas fails or hangs at startup and that group runs on other hosts. */
+    /**
+     * A host does not report itself as ready while one of its replicas fails or hangs at startup, if that replica's
+     * group works on other hosts. A rolling deployment of a faulty release therefore stops at the first host.
+     */
     BAD_RELEASES_HALT
 }

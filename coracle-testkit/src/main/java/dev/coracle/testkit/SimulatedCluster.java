@@ -21,9 +21,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster whose members run in simulated time, each on a host of its own. Hosts are numbered from 0. Time passes only
- * in {@link #run} and similar methods. Everything that happens then, faults included, is determined by the seed and by
- * the calls of this class.
+ * A cluster whose members run in simulated time, each on its own simulated machine (host). Hosts are numbered from 0.
+ * Time passes only in {@link #run} and similar methods. A run is deterministic: it depends only on the seed and on the
+ * calls made to this object.
  *
  * <p>After each event the cluster checks that a term has at most one leader, that members remember their votes and
  * entries, that terms, commit indexes and applied indexes never decrease, and that all members apply the same commands.
@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@link DiskStateMachine} gets real temporary directories, which {@link #close} removes. The state machine is
  * closed when its process ends.
  *
- * <p>Use an instance from one thread at a time. When that thread waits for a member's answer, for example in
- * {@code join}, simulated time passes until the answer arrives. If two threads use it at once, both get an
- * {@link IllegalStateException}.
+ * <p>Use an instance from one thread at a time. When that thread waits for a member's response, for example in
+ * {@code join}, simulated time passes until the response arrives. If two threads use the instance concurrently, both
+ * get an {@link IllegalStateException}.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -111,9 +111,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Starts a member on {@code host} that normally creates a new cluster. There are two exceptions. If the host's disk
-     * has data, the member resumes from that data. Otherwise, if any host listed in {@code companions} runs a member of
-     * an existing cluster, the new member joins that cluster.
+     * Starts a member on {@code host} in bootstrap mode. If the host's disk has data, the member resumes from that
+     * data. Otherwise, the member joins an existing cluster if one of the hosts in {@code companions} belongs to one,
+     * and creates a new cluster if none does.
      */
     public void startFounder(int host, List<Integer> companions) {
         cluster.startFounder(host, companions);
@@ -148,8 +148,9 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
     }
 
     /**
-     * Deletes the data directory of a running member, as an operator might by mistake. Also pauses the member for 20
-     * ms, so that its periodic check for missing log files runs before it acknowledges anything else.
+     * Deletes the data directory of a running member, as an operator might by mistake. This method also pauses the
+     * member for 20 ms, so that the member's periodic check notices the missing files before the member acknowledges
+     * any further write.
      */
     public void removeDirectory(int host) {
         cluster.removeDirectory(host);
@@ -182,7 +183,7 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
      *
      * @throws ClassCastException if the member's state machine is not a {@code machineType}
      */
-    @SuppressWarnings("unchecked") // The type of this member's state machine is checked below.
+    @SuppressWarnings("unchecked") // Safe: the state machine's class is checked below.
     public <S extends StateMachine<C, R>> @Nullable Raft<C, R, S> member(int host, Class<S> machineType) {
         StateMachineChecker<C, R>.CheckedMachine machine = cluster.machine(host);
         if (machine != null) {

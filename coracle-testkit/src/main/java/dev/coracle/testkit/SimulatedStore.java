@@ -6,10 +6,11 @@ import dev.coracle.testkit.internal.world.Processes;
 import java.time.Duration;
 
 /**
- * A {@link Store} whose members run in a {@link SimulatedCluster}. While the test blocks in a call of a store, simulated
- * time passes. Requests time out after one second.
+ * A {@link Store} whose members run in a {@link SimulatedCluster}. Simulated time passes while the test is blocked in a
+ * call to the store. Requests time out after one simulated second.
  *
- * <p>Use it from one thread at a time. If two threads use it at once, both get an {@link IllegalStateException}.
+ * <p>Use an instance from one thread at a time. If two threads use it concurrently, both get an
+ * {@link IllegalStateException}.
  *
  * <pre>{@code
  * try (SimulatedStore world = new SimulatedStore(seed, 3, Duration.ofSeconds(10))) {
@@ -26,9 +27,10 @@ public final class SimulatedStore implements AutoCloseable {
     private final SimulatedCluster<?, ?> cluster;
 
     /**
-     * Starts members on the hosts 0 to {@code count} - 1.
+     * Creates a simulated store with {@code count} members, and starts them on the hosts numbered 0 to {@code count} -
+     * 1.
      *
-     * @param leaseTtl see {@link Store.Builder#leaseTtl}
+     * @param leaseTtl how long a process's locks remain held after it crashes; see {@link Store.Builder#leaseTtl}
      * @throws IllegalArgumentException if the count is not from 1 to 9, or the TTL is out of range
      */
     public SimulatedStore(long seed, int count, Duration leaseTtl) {

@@ -25,14 +25,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a cluster under random faults. One seed determines the cluster's size and settings, the clients' requests, the
- * faults and their times.
+ * Runs a simulated cluster under random faults. One random seed determines the cluster's size and settings, the
+ * clients' requests, and the faults and their times.
  *
  * <p>After about five hundred client actions, all faults end. The cluster must then recover within {@link #CALM}: it
  * must have a leader, and every member must run, catch up and answer {@link Workload#lastQueries}. Finally, all
  * members' states must be equal, and the clients' history must be linearizable.
  *
- * <p>A simulation is immutable. Several threads may use it at once if its workloads are independent of each other.
+ * <p>A simulation is immutable. Several threads may use it concurrently if its workloads are independent of each other.
  *
  * @param <C> the type of the commands
  * @param <R> the type of the results
@@ -58,7 +58,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of a workload, with all faults enabled. The seed chooses the initial number of hosts.
+     * Returns a simulation of the given workload, with all kinds of faults enabled. The initial number of hosts is
+     * chosen at random for each run, based on the run's seed.
      *
      * @param workloads creates a new workload for each run
      */
@@ -116,17 +117,19 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of members that all start with {@link dev.coracle.RaftBuilder#founders}, as the pods of a
-     * StatefulSet do. The members start in any order and lose their disks, and no operator intervenes. {@link #hosts}
-     * sets the number of initial members, which is at least three.
+     * Returns a simulation of members that are deployed like the pods of a Kubernetes StatefulSet: all of them start
+     * with the same list of initial members ({@link dev.coracle.RaftBuilder#founders}). The members start in any order
+     * and sometimes lose their disks, and no operator intervenes. {@link #hosts} sets the number of initial members,
+     * which is at least three.
      */
     public static Simulation<?, ?, ?> ofPods() {
         return new Simulation<>(PodRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
     /**
-     * Returns a simulation of {@link dev.coracle.RaftHost}s that run the built-in workload in a group and in a set of shards. Every
-     * invariant is checked for each group. A third of the seeds keep one group's state on the simulated disks.
+     * Returns a simulation of {@link dev.coracle.RaftHost}s that run the key-value workload of {@link #ofRegisters} in
+     * one group and in a set of shards. Every invariant is checked for each group. For a third of the random seeds, one
+     * group uses an on-disk state machine.
      */
     public static Simulation<?, ?, ?> ofHosts() {
         return new Simulation<>(
@@ -138,18 +141,22 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a simulation of events, timers, messages between groups, and idempotency keys. Even seeds run standalone
-     * members, and odd seeds run hosts. Half of the runs end with a restore from an older state.
+     * Returns a simulation of events, timers, messages between groups, and idempotency keys. A run uses standalone
+     * members if its random seed is even, and multi-group hosts if the seed is odd. Half of the runs end by restoring
+     * the cluster to an older state.
      */
     public static Simulation<?, ?, ?> ofEffects() {
         return new Simulation<>(EffectsRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
     }
 
     /**
-     * Returns a simulation of replica placement on up to nine hosts in up to three zones. The groups have a
-     * {@linkplain dev.coracle.GroupType#replicas configured number of replicas}, which are moved while faults are
-     * injected. A quarter of the seeds run the workload of {@link #ofEffects}, an eighth run groups of unequal sizes on
-     * hosts with little capacity, and the rest run the workload of {@link #ofHosts()}.
+     * Returns a simulation of replica placement on up to nine hosts in up to three zones. Each group has a
+     * {@linkplain dev.coracle.GroupType#replicas configured number of replicas}, which are moved between hosts while
+     * faults are injected.
+     *
+     * <p>The workload depends on the random seed. A quarter of the runs use the workload of {@link #ofEffects}, an
+     * eighth use groups of unequal sizes on hosts with little capacity, and the rest use the workload of
+     * {@link #ofHosts()}.
      */
     public static Simulation<?, ?, ?> ofPlacement() {
         return new Simulation<>(
@@ -166,9 +173,11 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Returns a simulation of a bank application on at least four hosts, in which operators concurrently deploy,
-     * create, delete, move, back up, restore, repair and recover groups. It checks
-     * {@link Invariant#LOSSES_ARE_REPORTED}. The operation numbers of {@link #only} refer to the operators' actions.
-     * The reports do not count elections, commands or snapshots.
+     * create, delete, move, back up, restore, repair and recover groups. It checks that no money or event is lost
+     * without being reported; see {@link Invariant#LOSSES_ARE_REPORTED}.
+     *
+     * <p>In this simulation, the operation numbers that {@link #only} takes refer to the operators' actions. The
+     * {@link SeedReport} of a run does not count elections, commands or snapshots.
      */
     public static Simulation<?, ?, ?> ofBank() {
         return new Simulation<>(
@@ -196,14 +205,17 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Returns a copy of this simulation that injects only the given kinds of faults. Each seed uses a random subset of
+     * Returns a copy of this simulation that injects only the given kinds of faults. Each run uses a random subset of
      * those kinds.
      */
     public Simulation<C, R, S> faults(Set<Fault> chosen) {
         return new Simulation<>(worlds, Set.copyOf(chosen), hosts, plan, diary);
     }
 
-    /** Returns a copy of this simulation that starts with {@code count} hosts: 1 to 9, or 0 to let the seed choose. */
+    /**
+     * Returns a copy of this simulation that starts with {@code count} hosts, from 1 to 9. With 0, the number is chosen
+     * at random for each run.
+     */
     public Simulation<C, R, S> hosts(int count) {
         if (count < 0 || count > 9) {
             throw new IllegalArgumentException("hosts: " + count + " must be from 0 to 9");
@@ -241,8 +253,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     }
 
     /**
-     * Like {@link #run(long)}, but also tells {@code calls} which API methods were called while faults were being
-     * injected.
+     * Runs the simulation like {@link #run(long)}, and passes to {@code calls} the names of the API methods that were
+     * called while faults were being injected.
      */
     SeedReport run(long seed, Consumer<Set<String>> calls) {
         return quietly(() -> {

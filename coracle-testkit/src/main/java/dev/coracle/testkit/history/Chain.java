@@ -19,8 +19,9 @@ final class Chain<V> extends AbstractList<V> {
     private final int size;
     private final int hash;
     /**
-     * Caches the last successful comparison of this chain in {@link Prefix#fits}, so that these elements need not be
-     * compared again. Null if no comparison has succeeded.
+     * The fixed list with which {@link Prefix#fits} last found this chain to be compatible, meaning that one is a
+     * prefix of the other. It is cached so that the same elements are not compared again. Null if no such comparison
+     * has succeeded.
      */
     private @Nullable Prefix<V> fitted;
 

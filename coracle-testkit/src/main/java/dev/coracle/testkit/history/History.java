@@ -6,19 +6,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record of the operations that the clients of a system called, with their times and results.
- * {@link LinearizabilityChecker} checks it.
+ * A record of the operations that the clients of a system called, with their times and results. Pass it to
+ * {@link LinearizabilityChecker} to check it.
  *
- * <p>Every operation ends in one of three ways: {@link #ok}, {@link #failed} (certainly not done) or {@link #unknown}
- * (possibly done, now or at any later time). An operation that is still open at the check counts as unknown. When in
- * doubt, record an operation as unknown: a failed operation that has an effect makes the history wrong.
+ * <p>Every operation ends in one of three ways: {@link #ok}, {@link #failed} (certainly did not take effect) or
+ * {@link #unknown} (may take effect at any time, or never). An operation that has not ended when the history is checked
+ * counts as unknown. When in doubt, record an operation as unknown. If an operation that is recorded as failed does
+ * take effect, the checker may report a violation.
  *
  * <p>The caller chooses the unit of time: nanoseconds of a clock that all clients share, simulated time, or positions
- * in a log of events. Only the order of the times matters. One operation precedes another if it ended at a smaller time
- * than the other was called. At equal times both orders are allowed, so use positions if you know the exact order.
+ * in a log of events. Only the order of the times matters. One operation precedes another if its end time is less than
+ * the other's call time. If the two times are equal, both orders are allowed, so use log positions if you know the
+ * exact order.
  *
- * <p>A history is not thread-safe. Clients on several threads must record under a common lock. They should take the
- * time under that lock too, or else take it before they send a request and after they receive its answer.
+ * <p>A history is not thread-safe. Clients on several threads must record under a common lock. They should read the
+ * time under that lock too, or else read it before they send a request and after they receive its response.
  *
  * @param <I> the type of the operations' inputs
  * @param <O> the type of the operations' outputs
