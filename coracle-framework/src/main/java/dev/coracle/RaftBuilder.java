@@ -674,7 +674,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * capacity to store the key.
      *
      * <p>If a matching command does add events, messages or timers, they are processed as usual. As a safeguard,
-     * matching commands are rejected too once memory usage reaches 1.5 times the limit.
+     * matching commands are rejected too once memory usage has grown by a further half of the limit.
      */
     public RaftBuilder<C, R, S> addsNoEffects(Predicate<? super C> value) {
         settings.addsNoEffects = Objects.requireNonNull(value, "addsNoEffects");

@@ -35,7 +35,7 @@ public interface RequestObserver {
         String NOT_ACQUIRED = "NOT_ACQUIRED";
 
         /**
-         * Called when the request is sent to the leader, or when a local read relies on that leader.
+         * Called to report which leader handles the current attempt of the request.
          *
          * @param id the leader's member ID, or its host ID if the group runs on hosts
          */

@@ -18,9 +18,9 @@ public enum StoreRevisions {
      * recovery is refused if the data does not belong to a key-value store, or already contains {@link #LARGE}
      * revisions.
      *
-     * <p>In two cases, new fencing tokens are lower than tokens that the store has already issued: if the store
-     * switched to {@code LARGE} revisions after the backup was taken, and if the store has averaged more than 10,000
-     * revisions per second since an earlier restore or recovery.
+     * <p>In two cases, new fencing tokens are lower than tokens that the store has already issued: if the store has
+     * ever used {@code LARGE} revisions, even after the backup was taken, and if the store has averaged more than
+     * 10,000 revisions per second since an earlier restore or recovery.
      */
     SMALL
 }

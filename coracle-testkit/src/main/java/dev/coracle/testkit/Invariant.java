@@ -309,8 +309,8 @@ public enum Invariant {
     SUCCESSORS_ARE_APART,
 
     /**
-     * A group that was created or restored at run time keeps every command that it acknowledged. Each message that is
-     * sent to or from such a group is either delivered or returned to its sender.
+     * A group that was created or restored at run time keeps every command that it acknowledged. In addition, each
+     * message between groups is either delivered or returned to its sender.
      */
     CREATED_GROUPS_KEEP_ALL,
 
