@@ -77,7 +77,7 @@ final class BackupTarget {
         }
     }
 
-    @SuppressWarnings("SystemConsoleNull") // Before Java 22, only terminals have a console.
+    @SuppressWarnings("SystemConsoleNull") // Before Java 22, null means there is no terminal.
     private static boolean isTerminal() {
         Console console = System.console();
         try {

@@ -49,8 +49,8 @@ public record ParkedWork(
         /** A timer. While it waits for a retry, the entity's other timers and messages keep running. */
         TIMER,
         /**
-         * A message from another entity. While it waits for a retry, later messages to the same entity are blocked and
-         * stay queued on disk.
+         * A message from another entity. While this message waits for a retry, later messages to the same recipient are
+         * blocked and stay queued on disk.
          */
         MESSAGE,
         /**

@@ -74,8 +74,8 @@ final class MemberEvents {
 
     /**
      * Records which members are unresponsive according to the given status reports. Collecting the reports can take
-     * seconds, so they are discarded as outdated if the change counter {@link #changes} no longer equals
-     * {@code changesBefore}.
+     * seconds, so they may be outdated. They are ignored if {@link #changes} differs from {@code changesBefore}, its
+     * value before the reports were collected.
      */
     synchronized void reported(List<MemberReport> reports, long changesBefore) {
         if (changes == changesBefore) {

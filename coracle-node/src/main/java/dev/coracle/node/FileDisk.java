@@ -199,8 +199,8 @@ public final class FileDisk implements Disk {
         } catch (AtomicMoveNotSupportedException e) {
             return false;
         } catch (NoSuchFileException e) {
-            // The rename proved nothing: either the directories share a mount, or this operating system reports a
-            // missing file first. So compare the device numbers below.
+            // This error is inconclusive. The directories may be on the same mount, or this operating system may check
+            // for a missing file before it checks the mounts. So fall back to comparing device numbers.
         }
         return !one.getFileSystem().supportedFileAttributeViews().contains("unix")
                 || Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));

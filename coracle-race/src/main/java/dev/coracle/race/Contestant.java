@@ -88,7 +88,9 @@ public enum Contestant {
         return request == Request.WRITE || this == CORACLE;
     }
 
-    /** Describes the configurations that this system supports, as the end of a sentence. */
+    /**
+     * Returns a phrase that describes the configurations that this system supports. The caller appends it to a message.
+     */
     String scope() {
         if (this == DISK) {
             return "it has only writes with a number in flight, listed at the leader";

@@ -5,7 +5,7 @@ import dev.coracle.RaftClient;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Coracle's client with its defaults. */
+/** A benchmark target that sends requests through a {@code RaftClient} with default settings. */
 public final class CoracleClient implements Target {
     private final RaftClient<byte[], @Nullable Void> client;
 

@@ -8,7 +8,10 @@ sealed interface Order {
     /** The target value that selects the client instead of a node. */
     int CLIENT = -1;
 
-    /** The target value that selects all nodes round-robin. Valid only if one process runs all nodes. */
+    /**
+     * A special value for a command's {@code target}, which sends requests to all nodes round-robin. Valid only if one
+     * process runs all nodes.
+     */
     int ALL_NODES = -2;
 
     /** Formats this command as the line that {@link #parse} reads. */
@@ -38,7 +41,10 @@ sealed interface Order {
         }
     }
 
-    /** A command that runs a load against a node of this process or the client. The response is the {@link Sample}. */
+    /**
+     * A command that sends requests to {@code target} for {@code millis} milliseconds. The target is either a node in
+     * the receiving process or the client. The response is the measured {@link Sample}.
+     */
     record Call(int target, Request request, Load load, long millis) implements Order {
         @Override
         public String toLine() {

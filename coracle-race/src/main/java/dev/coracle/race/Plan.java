@@ -64,7 +64,7 @@ public record Plan(
                 AeronIdle.YIELD);
     }
 
-    /** The timeouts that the nodes need for this mode. */
+    /** Returns the Raft timeouts that the nodes must use in this plan's mode. */
     Timeouts timeouts() {
         return switch (mode) {
             case ONE_BY_ONE -> Timeouts.USUAL;
@@ -99,8 +99,9 @@ public record Plan(
     }
 
     /**
-     * Returns the sets of systems that are up at the same time. Systems without any supported configuration are
-     * omitted.
+     * Splits the systems under test into lists of systems that run at the same time. Side-by-side mode yields a single
+     * list, and the other modes yield one list per system. A system that supports none of the requested configurations
+     * is omitted.
      */
     List<List<Contestant>> heats() {
         List<Contestant> starting = contestants.stream()

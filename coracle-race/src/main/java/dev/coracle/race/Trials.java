@@ -21,13 +21,16 @@ public final class Trials implements AutoCloseable {
     private final List<Path> folders = new ArrayList<>();
     private boolean ended;
 
-    /** Creates an owner that puts its directories in {@code parent}, which is on the file system to be measured. */
+    /**
+     * Creates an instance that makes its directories under {@code parent}. The benchmark measures the file system that
+     * contains {@code parent}.
+     */
     public Trials(Path parent) {
         this.parent = parent;
         Runtime.getRuntime().addShutdownHook(atExit);
     }
 
-    /** Makes the folders for a cluster, and finds its ports. */
+    /** Creates the directories for a new cluster, and picks free ports for its nodes. */
     public synchronized Site newSite(Timeouts timeouts, AeronIdle aeronIdle) throws IOException, TrialException {
         requireNotEnded();
         return new Site(
@@ -38,7 +41,7 @@ public final class Trials implements AutoCloseable {
                 aeronIdle);
     }
 
-    /** Makes a folder for nodes that run in this process. */
+    /** Creates a temporary directory for nodes that run in this process. */
     public synchronized Path newDirectory() throws IOException {
         return newFolder(parent);
     }

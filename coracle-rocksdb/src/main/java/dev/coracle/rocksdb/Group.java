@@ -30,7 +30,7 @@ final class Group {
     /** The log index of the newest snapshot that has been recorded in this group's log. */
     long snapshotIndex;
 
-    // The snapshot index and commit index as of the last sync.
+    // The next two fields hold the snapshot index and the commit index as they were at the last sync.
     long durableSnapshotIndex;
     long durableCommit;
 

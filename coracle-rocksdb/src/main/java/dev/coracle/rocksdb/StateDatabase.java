@@ -51,16 +51,16 @@ final class StateDatabase {
     private final ReadOptions uncached = new ReadOptions().setFillCache(false);
 
     /**
-     * The lock that is held during each write, so that other threads do not request a flush of this database at the
-     * same time. If the write were stalled, such a flush would wait for it, and would block the other state machine
-     * that requested the flush.
+     * The lock that is held during each write. Another state machine may flush this database to free shared memory, and
+     * skips the flush if the lock is taken. Otherwise a stalled write here would block the flush, and with it the other
+     * state machine.
      */
     private final Lock writing = new ReentrantLock();
 
     /**
-     * The number of bytes written since this database last checked the shared memory budget. The initial value makes
-     * the first write trigger a check, so that the budget is enforced even if many state machines each write very
-     * little.
+     * The number of bytes written since this database last checked the memory budget that all databases share. The
+     * field starts at the threshold, so that the very first write triggers a check. Otherwise many databases that each
+     * write very little could exceed the budget without any of them checking it.
      */
     private long unbalancedBytes = BALANCE_BYTES;
 
@@ -145,7 +145,7 @@ final class StateDatabase {
      * Returns the size of this database's active write buffer, as counted against the shared memory budget. Returns 0
      * if the application has configured its own write buffer manager. This method is thread-safe.
      */
-    @SuppressWarnings("ReferenceEquality") // WriteBufferManager does not override equals.
+    @SuppressWarnings("ReferenceEquality") // Checks for the same WriteBufferManager instance.
     long sharedBufferBytes() {
         // Add one allocation block, because RocksDB's size property does not include the unused part of the buffer's
         // last block.
@@ -172,7 +172,10 @@ final class StateDatabase {
         }
     }
 
-    /** Starts a flush unless it would have to wait or would fail, and returns whether it started. Thread-safe. */
+    /**
+     * Tries to start a flush without blocking, and returns whether it started. Returns false if a write is in progress,
+     * if the disk has too little free space, or if RocksDB reports an error. Thread-safe.
+     */
     boolean maybeFlush() {
         if (!writing.tryLock()) {
             return false;
@@ -181,8 +184,8 @@ final class StateDatabase {
             flush(false);
             return true;
         } catch (IOException | RocksDBException e) {
-            // Ignore the failed flush here. The state machine that owns this database sees the error at its next write
-            // or checkpoint.
+            // Do not throw, because the caller may be another state machine. The state machine that owns this database
+            // sees the error at its next write or checkpoint.
             return false;
         } finally {
             writing.unlock();
@@ -225,7 +228,7 @@ final class StateDatabase {
 
     private void linkFiles(RocksDB.LiveFiles live, Path target) throws IOException {
         for (String file : live.files) {
-            String name = file.substring(1); // Each name starts with a slash.
+            String name = file.substring(1); // Drop the leading slash.
             Path from = directory.resolve(name);
             Path to = target.resolve(name);
             if (neverChanges(name)) {

@@ -78,7 +78,7 @@ public final class LocksCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("UnusedVariable") // Picocli reads it.
+    @SuppressWarnings("UnusedVariable") // Only picocli reads this field.
     private boolean help;
 
     @Mixin

@@ -116,8 +116,9 @@ final class Codecs {
     }
 
     /**
-     * Throws if the application has a bean of the given class that does not match the state machine's command type.
-     * Such a bean would be silently ignored, and the mistake would show only during an upgrade or an outage.
+     * Throws if the application has any bean of the class {@code kind}. Call this when no such bean matches the state
+     * machine's command type. A mismatched bean would otherwise be silently ignored, and the mistake would show only
+     * during an upgrade or an outage.
      */
     private void refuseOthers(Class<?> kind) {
         String[] names = beans.getBeanNamesForType(kind);
@@ -134,7 +135,7 @@ final class Codecs {
      *     results
      * @param nullable whether to wrap a built-in codec so that it supports null, which commands often return
      */
-    @SuppressWarnings("unchecked") // Safe: the bean factory has matched the generic type.
+    @SuppressWarnings("unchecked") // The bean was looked up by its generic type, so the cast is safe.
     private Codec<Object> find(int parameter, String role, boolean nullable) {
         ResolvableType type = types.getGeneric(parameter);
         Class<?> values = type.resolve();

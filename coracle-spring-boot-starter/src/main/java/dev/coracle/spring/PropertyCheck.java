@@ -75,8 +75,9 @@ final class PropertyCheck {
                             Bindable.of(RaftProperties.class),
                             new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
         } catch (BindException e) {
-            // Handle only unknown properties. Spring has already bound the same properties successfully, so any other
-            // binding failure only means that the application uses custom converters, which this check lacks.
+            // Report unknown properties, and ignore all other binding failures. Spring has already bound these
+            // properties successfully. Another failure here therefore only means that the application uses custom
+            // converters, which this Binder does not have.
             if (e.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
 
                 unbound.getUnboundProperties().stream()
@@ -142,8 +143,9 @@ final class PropertyCheck {
                         text + "; correct or remove it, see " + group.nameOf(critical.setting()));
             }
         }
-        // The check of "coracle" also reports unknown names directly under "coracle.store". To avoid duplicate
-        // warnings, the store's check reports only unknown names that are nested inside one of its settings.
+        // The prefixes "coracle" and "coracle.store" are checked separately. The first check already warns of unknown
+        // names directly under "coracle.store". To avoid duplicate warnings, the second check warns only of unknown
+        // names that are nested inside a known store setting.
         if (group == Group.APPLICATION || StoreRequested.isSetting(property.getName())) {
             LogFactory.getLog(PropertyCheck.class).warn(text);
         }

@@ -4,8 +4,8 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.metrics.MemberObserver;
 
 /**
- * A holder for the {@link MemberObserver} of the store's Raft member. The observer is not a bean itself, because the
- * starter would then register it with the application's own member.
+ * Wraps the {@link MemberObserver} of the store's Raft member. The observer cannot be a bean itself, because the
+ * starter would then also attach it to the Raft member that runs the application's own state machine.
  */
 record StoreObserver(MemberObserver observer) {
     void observe(RaftBuilder<?, ?, ?> member) {

@@ -87,8 +87,8 @@ public final class WalLogStore implements LogStore {
     private long lastTerm;
 
     /**
-     * The index of the newest snapshot recorded in the log. The next field is the index of the newest snapshot whose
-     * record has been synced.
+     * The index of the newest snapshot recorded in the log. That record may not be synced yet, unlike the one at
+     * {@code durableSnapshotIndex}.
      */
     private long snapshotIndex;
 
@@ -169,8 +169,9 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Appends and syncs the recovered snapshot's record again, so that a later recovery ignores an uncommitted snapshot
-     * at the end of the log. If this fails, the log's background worker is closed.
+     * Appends another record for the snapshot that recovery has chosen, and syncs it. The log may end with the record
+     * of a newer snapshot that was never committed, and the repeated record makes later recoveries ignore that one. If
+     * this method fails, it closes the log's background worker.
      */
     void repeatSnapshot(SnapshotMetadata snapshot) throws IOException {
         boolean done = false;
@@ -260,7 +261,8 @@ public final class WalLogStore implements LogStore {
                 byte[] data = StateRecordCodec.INSTANCE.encode(hardState);
                 keepWithinBatch(RecordWriter.OVERHEAD_BYTES + data.length);
                 writer.write(RecordType.STATE, data);
-                // Sync a hard state that commits a received snapshot, because only that makes the snapshot take effect.
+                // A sync is needed if the term or vote has changed. It is also needed if the commit index now covers a
+                // received snapshot, because recovery ignores a snapshot until it is durably committed.
                 mustSync |= hardState.term() != state.term()
                         || hardState.vote() != state.vote()
                         || (durableCommit < snapshotIndex && hardState.commit() >= snapshotIndex);
@@ -371,8 +373,8 @@ public final class WalLogStore implements LogStore {
             if (!isLackOfSpace(e)) {
                 throw e;
             } else if (writer.flushedOffset() > syncedOffset) {
-                // Fail permanently if there are unsynced records. On NFS, this error may really be about those records,
-                // and the next sync would not report it again.
+                // Some records are not synced yet, so fail the log permanently. On NFS, the disk-full error may belong
+                // to the earlier write of those records, and the next sync would not report the error again.
                 throw new IOException("the disk got full while records were not synced (" + e.getMessage() + ")", e);
             }
             return false;
@@ -386,8 +388,9 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Checks whether an error was caused by a full disk. Both the message and the free space are examined, because the
-     * message may be localized and space may have been freed since.
+     * Checks whether an error was caused by a full disk. Returns true if the error message says so, or if the disk is
+     * full now. Neither test is enough alone: the message may be localized, and space may have been freed since the
+     * error.
      */
     private boolean isLackOfSpace(IOException e) throws IOException {
         return saysNoSpace(e) || !hasFree(0);
@@ -603,12 +606,12 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Checks at most every {@link #PLACE_NANOS} that the segment has not been deleted, because writes and syncs to a
-     * deleted file still succeed.
+     * Throws if the segment's file has been deleted. This check is needed because writes and syncs to a deleted file
+     * still succeed. It runs at most once per {@link #PLACE_NANOS}.
      */
     private void requirePlace(Segment segment) throws IOException {
         long now = options.clock().nanoTime();
-        // With a clock that never advances, such as the default one, check every time.
+        // Also check if no time has passed, because the default clock never advances.
         if (now == placeSeenNanos || now - placeSeenNanos >= PLACE_NANOS) {
             placeSeenNanos = now;
             if (segment.isGone()) {
@@ -633,13 +636,14 @@ public final class WalLogStore implements LogStore {
         long begin = options.clock().nanoTime();
         Housekeeping.Spare spare = housekeeping.take();
         if (spare == null) {
-            // A large write may continue in the new segment, so allocate the space there that was reserved for the rest
-            // of it.
+            // A large write may be only partly done, and then continues in the new segment. So the new segment needs
+            // its header plus the space that was reserved for the rest of that write.
             long needed = LARGEST_HEAD_BYTES + Math.max(0, reservedBytes - syncedOffset);
             spare = createUnprepared(needed);
             if (spare == null) {
-                // The disk is too full for a new segment, so keep appending to the current one. Meanwhile hasSpace()
-                // returns false, which blocks new proposals.
+                // The disk is too full for a new segment, so keep appending to the current one. The segment will not
+                // grow much, because hasSpace() returns false while the disk is this full, and the node then accepts no
+                // new proposals.
                 return;
             }
             preparedBytes = 0;
@@ -664,8 +668,9 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Creates a sparse segment on demand, allocating only the needed bytes because more would take too long. Returns
-     * null if the disk is full.
+     * Creates the next segment's file when no preallocated file is ready. Only the first {@code needed} bytes are
+     * allocated and the rest is sparse, because filling the whole file would take too long. Returns null if the disk is
+     * full.
      */
     private Housekeeping.@Nullable Spare createUnprepared(long needed) throws IOException {
         if (disk.usableSpace(directory) < options.segmentBytes()) {
@@ -707,8 +712,8 @@ public final class WalLogStore implements LogStore {
         writer.writeChecksum();
         writer.write(RecordType.METADATA, arrayOrNull(metadata));
         if (!state.isEmpty()) {
-            // Always repeat the hard state, even if it has not changed, because the segments that contain it may be
-            // deleted.
+            // Write the hard state at the start of each new segment, even if it is unchanged, because the older
+            // segments that contain it may be deleted.
             writer.write(RecordType.STATE, StateRecordCodec.INSTANCE.encode(state));
         }
         writer.flush();
@@ -718,7 +723,8 @@ public final class WalLogStore implements LogStore {
         try {
             disk.rename(spare.path(), path);
         } catch (IOException e) {
-            // Any other error is fatal, because POSIX leaves open whether the file was renamed.
+            // Only a full disk is recoverable here. After any other error, POSIX does not specify whether the file was
+            // renamed.
             if (!saysNoSpace(e)) {
                 throw e;
             }

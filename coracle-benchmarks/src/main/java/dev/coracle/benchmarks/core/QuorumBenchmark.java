@@ -21,7 +21,7 @@ public class QuorumBenchmark {
     private long index;
     private int turn;
 
-    /** Makes the configuration. */
+    /** Builds the voter configuration and the progress tracker for the benchmark. */
     @Setup
     public void configure() {
         configuration = voters.equals("joint")

@@ -33,7 +33,8 @@ enum Fault {
     /** Kills a member, and restarts it with an empty data directory. */
     REPLACE(100, 2_000),
     /**
-     * Kills a member, corrupts each file of one of its groups, and restarts it. The member is replaced after a while.
+     * Kills a member, corrupts every file of one Raft group on that member, and restarts the member. Later, the member
+     * is replaced.
      */
     DAMAGE(6_000, 9_000);
 
@@ -45,7 +46,7 @@ enum Fault {
         this.maxHoldMillis = maxHoldMillis;
     }
 
-    /** Checks whether this fault affects all members simultaneously. */
+    /** Checks whether this fault hits all members at the same time, rather than only some of them. */
     boolean isOfAll() {
         return this == KILL_ALL || this == POWER_ALL;
     }

@@ -137,7 +137,10 @@ final class StalledReaders implements AutoCloseable {
         return range("large/", "large0");
     }
 
-    /** Encodes a RangeRequest or a WatchCreateRequest. Both messages begin with a key and a range end. */
+    /**
+     * Encodes a key range as an etcd {@code RangeRequest} or {@code WatchCreateRequest}. One encoding serves for both,
+     * because the first two fields of each are the key and the range end.
+     */
     private static ByteString range(String key, String end) {
         return message(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(end));
     }

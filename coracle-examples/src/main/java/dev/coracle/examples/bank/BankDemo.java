@@ -43,7 +43,7 @@ public final class BankDemo implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Only picocli reads it.
+    @SuppressWarnings("unused") // Only picocli reads this field.
     private boolean help;
 
     @Spec

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A memstore member in a child process, on two free ports. Its standard input is a pipe from this process, so it exits
- * whenever this process does.
+ * Runs a memstore member in a child process, on two free ports. The child's standard input is a pipe from this process.
+ * The child exits when that pipe closes, so it does not outlive this process.
  */
 public final class MemstoreProcess {
     private static final int TAIL_LINES = 8;
@@ -76,7 +76,7 @@ public final class MemstoreProcess {
     /** Picks two free ports. Another process may take one before this member binds it; see {@link #lostItsAddress}. */
     public void pickPorts() throws IOException {
         InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
-        // Keep both sockets open together, so that their ports differ.
+        // Open both sockets at the same time, so that the operating system cannot assign the same port twice.
         try (ServerSocket raft = new ServerSocket(0, 1, loopback);
                 ServerSocket web = new ServerSocket(0, 1, loopback)) {
             listenAt("127.0.0.1:" + raft.getLocalPort(), "127.0.0.1:" + web.getLocalPort());
@@ -96,7 +96,8 @@ public final class MemstoreProcess {
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-        // Remove the options in the environment, which are meant for the user's own clusters.
+        // Do not pass on CORACLE_* environment variables other than CORACLE_LOG. They set options that are meant for
+        // the user's own clusters.
         builder.environment().keySet().removeIf(name -> name.startsWith("CORACLE_") && !name.equals("CORACLE_LOG"));
         process = builder.start();
     }

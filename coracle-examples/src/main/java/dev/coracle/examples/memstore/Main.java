@@ -28,7 +28,8 @@ public final class Main {
                         new HashStore(), Insert.CODEC, Codec.nothing())
                 .raftAddress(arguments[0])
                 .dataDirectory(Path.of(arguments[2]));
-        // Without a peer, the first start creates a cluster. Later starts continue from the directory in either case.
+        // The optional fourth argument is the address of a member whose cluster to join. Without it, the first start
+        // creates a new cluster. A restart always continues from the data directory.
         if (arguments.length == 4) {
             builder.join(arguments[3]);
         }

@@ -11,10 +11,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups that a backup should include.
+ * Selects the Raft groups that a backup includes.
  *
- * @param named the group names if the caller listed them explicitly; otherwise null, in which case groups that are
- *     created during the backup may be included too
+ * @param named the group names if the caller listed them explicitly, or null if the caller gave only a predicate. A
+ *     predicate may also match groups that are created during the backup
  */
 public record BackupGroupFilter(
         Predicate<String> wanted, @Nullable Set<String> named) {

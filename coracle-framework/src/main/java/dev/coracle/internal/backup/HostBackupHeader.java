@@ -32,7 +32,10 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
     /** The magic number that starts a backup of several groups, which is "CoraHost" in ASCII. */
     static final long MAGIC = 0x43_6f_72_61_48_6f_73_74L;
 
-    /** The advice in the error message when one of the groups cannot be backed up. */
+    /**
+     * The advice that is added to the error message when one group cannot be backed up. It explains how to back up only
+     * the other groups.
+     */
     public static final String LEAVE_OUT =
             "To back up the other groups, name them in the call, or use cluster backup --without";
 

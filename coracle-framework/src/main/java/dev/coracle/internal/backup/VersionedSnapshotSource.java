@@ -12,8 +12,8 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 
 /**
- * Wraps a snapshot so that its header also records the version that the group's hosts require, which the group's own
- * log may not record.
+ * Wraps a group's snapshot, and raises the compatibility version in its header to the version that the cluster of hosts
+ * requires. This is needed because the group's own log may record only a lower version.
  */
 public final class VersionedSnapshotSource implements SnapshotStore.Source {
     private final SnapshotStore.Source source;
@@ -22,7 +22,8 @@ public final class VersionedSnapshotSource implements SnapshotStore.Source {
 
     private VersionedSnapshotSource(SnapshotStore.Source source, CompatibilityVersion required) throws IOException {
         this.source = source;
-        // Rewrite only the member table, so that the sessions that follow it need not be held in memory.
+        // Rewrite only the start of the snapshot, up to and including the member table. The client sessions that follow
+        // are streamed unchanged, so they need not be held in memory.
         InputStream data = source.data();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         replacedBytes = SnapshotHeader.copyRequiring(data, required, out);
@@ -30,10 +31,11 @@ public final class VersionedSnapshotSource implements SnapshotStore.Source {
     }
 
     /**
-     * Returns a snapshot source that records at least the {@code required} version. The result takes ownership of
-     * {@code source}.
+     * Returns the given snapshot with a header that requires at least the compatibility version {@code required}. The
+     * result takes ownership of {@code source}.
      *
-     * @param recorded the version that the group's own entries already require
+     * @param recorded the version that the group's own log entries already require; if it is high enough,
+     *     {@code source} is returned unchanged
      */
     public static SnapshotStore.Source of(
             SnapshotStore.Source source, CompatibilityVersion required, CompatibilityVersion recorded)

@@ -55,14 +55,15 @@ public record CatalogueState(
     private static final int WITH_ASSIGNMENTS = 2;
 
     /**
-     * The encoding version that adds deletions, and groups that were created at run time or restored. It is written
-     * only if there are any.
+     * The encoding version that can also represent deleted groups, restored groups, and groups created at run time.
+     * This version is written only if the catalogue has such a group.
      */
     private static final int VERSION = 3;
 
     /**
-     * Returns the initial catalogue of a single host on which the named groups are about to be restored. The groups are
-     * recorded as deleted, so that the application's declarations do not create them empty in the meantime.
+     * Returns the initial catalogue for a cluster of one host, into which the named groups are about to be restored.
+     * The catalogue lists those groups as deleted. Otherwise the host would create them as empty groups before the
+     * restore, because the application declares them.
      */
     public static CatalogueState awaiting(long host, Collection<String> names) {
         return new CatalogueState(
@@ -272,7 +273,10 @@ public record CatalogueState(
         }
     }
 
-    /** Returns a copy of this state with different voters, for planning ahead of a membership change. */
+    /**
+     * Returns a copy of this catalogue in which the root group has the given voters. Used to plan for a membership
+     * change that has not happened yet.
+     */
     public CatalogueState withHosts(List<Long> voters) {
         return new CatalogueState(
                 voters.stream().sorted().toList(), groups, shards, nextGroup, nextKey, paused, deletions);

@@ -158,7 +158,8 @@ public final class ClientClusterBinding {
      */
     CompletableFuture<MembersReply> ask(String address) {
         CompletableFuture<MembersReply> reply = pending.get(address);
-        // A completed call remains in the map only if its removal failed with an OutOfMemoryError.
+        // Treat a completed call as absent. It is normally removed from the map, but the removal may have failed with
+        // an OutOfMemoryError.
         if (reply == null || reply.isDone()) {
             reply = (id == 0 ? bind(address) : askBound(address))
                     .whenCompleteAsync((value, error) -> pending.remove(address), worker::execute);

@@ -65,8 +65,8 @@ final class RestoreTermChooser {
                 answers.add(SnapshotDownloadStream.await(host.getValue()));
                 answered.add(host.getKey());
             } catch (IOException silent) {
-                // Skip the unresponsive host. This is safe because the restore is refused later if half or more of a
-                // group's replicas are unresponsive.
+                // Skip the unresponsive host, even though its terms are then unknown. This is safe because a later step
+                // refuses the restore if half or more of a group's replicas are unresponsive.
             }
         }
         if (answers.isEmpty()) {

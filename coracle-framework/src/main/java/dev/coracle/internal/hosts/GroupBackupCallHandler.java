@@ -48,8 +48,8 @@ record GroupBackupCallHandler(
     }
 
     /**
-     * Sends the catalogue after a linearizable read. With a stale catalogue, a backup could miss a group that has
-     * acknowledged writes.
+     * Responds with the catalogue of groups, after a linearizable read has ensured that it is up to date. A stale
+     * catalogue could make the backup omit a new group that has already acknowledged writes.
      */
     private void sendCatalogue(ByteReader in, Responder responder) throws MalformedException {
         long leftNanos = in.int64("leftNanos");

@@ -27,7 +27,10 @@ public record LogFinder(Disk disk, @Nullable String group) {
         void on(InspectedLog found) throws StorageException, IOException;
     }
 
-    /** Runs an action on the log in a directory, and returns the exit status for the process. */
+    /**
+     * Opens the Raft log in {@code directory} and passes it to {@code action}. Returns the exit status for the
+     * command-line tool.
+     */
     public int read(Path directory, Consumer<String> notes, Action action) {
         try {
             if (HostContents.isIn(disk, directory)) {

@@ -162,7 +162,8 @@ public final class GroupCallDispatcher {
 
     private void snapshot(long deadlineNanos, Responder responder) {
         snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
-            // The trailing flag distinguishes this response from that of an older version.
+            // Append "true", so that the caller can tell this response from an older version's response, which ends
+            // after the index.
             responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
         }));
     }

@@ -78,8 +78,9 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         counters.leaderChanged(leader, clock.nanoTime());
         effects.onLeader(leader, term);
         if (leader != node.id()) {
-            // Call this directly rather than on the worker, which may block on the disk. A client must learn that its
-            // query hangs before it finds the new leader and retries the query there.
+            // Notify the pending queries on this thread, because the worker may be blocked on the disk. If a query
+            // hangs here, its client must be told so before the client finds the new leader and retries the query
+            // there.
             queries.onLeadershipLost();
         }
         worker.execute(() -> {

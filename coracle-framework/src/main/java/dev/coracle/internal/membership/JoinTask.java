@@ -213,7 +213,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
 
     /**
      * Returns the prefix of the error message that tells a joining node that it cannot use its address yet. The prefix
-     * must not change, because joining nodes recognize it in responses from released versions too.
+     * must never change, because joining nodes match on it, and the leader may run an earlier release.
      */
     public static String aboutAddress(String address) {
         return "address: " + address + ": ";
@@ -242,8 +242,9 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         List<Long> unawaited = new ArrayList<>(List.of(id));
         members.table().members().forEach((member, known) -> {
             boolean sameAddress = hadAddress(member, known, local);
-            // Demote a replaced host to a learner instead of removing it, because a group may still need its replica
-            // there. The host is removed once no group uses it.
+            // If the joining host replaces another host, demote the old host to a learner instead of removing it,
+            // because a group may still need its replica on the old host. The old host is removed later, once no group
+            // uses it.
             boolean lingers =
                     !sameAddress && member == joiner.replaces() && local.rules().releasesVoters();
             if (sameAddress || lingers) {

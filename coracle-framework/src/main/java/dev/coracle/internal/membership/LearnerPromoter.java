@@ -136,7 +136,8 @@ public final class LearnerPromoter {
             return;
         }
         if (requestPending.compareAndSet(false, true)) {
-            // A linearizable read completes once this member has applied everything that the leader had committed.
+            // Use a linearizable read to wait until this member has caught up. The read completes once this member has
+            // applied everything that the leader had committed.
             running.read(timing.requestDeadlineNanos(), ReplyCallbacks.of(index -> request(), this::retryLater));
         }
     }

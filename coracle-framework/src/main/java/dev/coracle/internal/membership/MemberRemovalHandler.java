@@ -60,7 +60,8 @@ public final class MemberRemovalHandler {
                     public void failed(Failure failure) {
                         StopReason reason = lifecycle.stopReason();
                         if (reason != null && reason.kind() == StopReason.Kind.LEFT) {
-                            // The removal was applied locally before the leader's response arrived.
+                            // The request failed, but this member has already applied its own removal from the log, so
+                            // it has left anyway.
                             replyWhenStopped(deadlineNanos, reply);
                         } else {
                             leaving = false;

@@ -53,7 +53,10 @@ public final class PeerAddressRediscovery {
     private final World.Worker worker;
     private final MemberTiming timing;
 
-    /** The addresses given at startup, which may differ from those in the directory. */
+    /**
+     * The member addresses that were configured for this start. They may differ from the addresses stored in the data
+     * directory.
+     */
     private final List<String> configuredAddresses;
 
     private final AtomicBoolean announcing = new AtomicBoolean();

@@ -21,7 +21,7 @@ public record ReserveIdTask(String clusterName, String address, long incarnation
 
     @Override
     public boolean isIdempotent() {
-        return true; // A retry at worst reserves an ID that is never used.
+        return true; // Retrying is harmless: at worst it reserves an extra ID that is never used.
     }
 
     @Override

@@ -60,8 +60,8 @@ public record RoleChangeTask(
     }
 
     /**
-     * Returns true if the task has no expected membership. A task with an expected membership cannot be retried safely,
-     * because a partly successful first attempt has already changed the membership.
+     * Returns true if {@code expected} is null. Otherwise the task cannot be retried safely: a partly successful first
+     * attempt changes the membership, which then no longer matches {@code expected}.
      */
     @Override
     public boolean isIdempotent() {
@@ -94,7 +94,7 @@ public record RoleChangeTask(
         local.withMembership(deadlineNanos, reply, members -> perform(members, local, deadlineNanos, reply));
     }
 
-    /** Performs the task with a membership that the leader has just read. */
+    /** Performs the role changes. {@code members} is the current membership, which the leader has just read. */
     void perform(Membership members, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         ConfState current = members.configuration();
         List<ConfChangeSingle> remaining =

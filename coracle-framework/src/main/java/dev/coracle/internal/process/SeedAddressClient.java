@@ -69,7 +69,7 @@ final class SeedAddressClient {
                     replies.put(call.getKey(), call.getValue().join());
                 } catch (CompletionException e) {
                     if (RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, e)) {
-                        // A raftify node listens there.
+                        // The node at this address does not know Coracle's calls, so it is a raftify node.
                         replies.put(call.getKey(), new byte[0]);
                     } else if (RpcCalls.isOtherCluster(e)) {
                         otherKind = RpcCalls.text(e);

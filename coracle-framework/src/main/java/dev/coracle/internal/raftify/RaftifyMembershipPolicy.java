@@ -61,7 +61,8 @@ public final class RaftifyMembershipPolicy implements LeaderMembershipPolicy {
     public @Nullable String additionRefusal(long id, String address, Membership members) {
         String normalized = SocketAddresses.format(SocketAddresses.parse(address));
         MemberTable.Details known = members.table().member(id);
-        // Two nodes may have been given the same ID, either by one raftify leader or by two.
+        // Refuse the ID if a member at another address already has it. That can happen because raftify leaders may give
+        // the same ID to two nodes.
         return known == null || known.address().isEmpty() || known.address().equals(normalized)
                 ? null
                 : MemberIds.nameOf(id) + " is a member at " + known.address() + ", and not at " + normalized

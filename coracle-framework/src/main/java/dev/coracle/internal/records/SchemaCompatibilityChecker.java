@@ -6,9 +6,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the incompatible changes between two versions of a codec's schema. The reverse of a compatible change, such as
- * removing a record's last component, is also accepted, because it may be a rollback. This is safe because a stored
- * value that uses the removed component fails to decode instead of being misread.
+ * Finds the incompatible changes between two versions of a codec's schema.
+ *
+ * <p>Undoing a compatible change also counts as compatible, because the application may have been rolled back. An
+ * example is removing a record's last component. This is safe because a stored value that uses the removed component
+ * fails to decode instead of being misread.
  */
 public final class SchemaCompatibilityChecker {
     /**
@@ -95,8 +97,9 @@ public final class SchemaCompatibilityChecker {
     }
 
     /**
-     * Compares the permitted types or constants of two versions of a type. An upgrade only adds names, and a rollback
-     * only removes them. A change that does both is a rename or a different type, and is reported.
+     * Compares two versions of a sealed interface or enum by the names of their permitted subtypes or constants. An
+     * upgrade may add names, and a rollback may remove names. Doing both is reported as incompatible, because it
+     * indicates a rename or an unrelated type.
      */
     private void compareAlternatives(String where, CodecSchema.Type old, CodecSchema.Type now) {
         List<String> lost = namesOnlyIn(old, now);

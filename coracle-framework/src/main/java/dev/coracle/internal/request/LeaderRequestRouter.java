@@ -9,7 +9,7 @@ public abstract class LeaderRequestRouter {
     private final RequestRetryQueue parked;
     private final AtomicLong attempts = new AtomicLong();
 
-    @SuppressWarnings("this-escape") // The watchdog's constructor only stores the route.
+    @SuppressWarnings("this-escape") // The watchdog's constructor only stores "this".
     private final RequestDeadlineWatchdog overruns = new RequestDeadlineWatchdog(this);
 
     protected LeaderRequestRouter(RequestRetryQueue parked) {
@@ -19,8 +19,8 @@ public abstract class LeaderRequestRouter {
     public abstract long nanoTime();
 
     /**
-     * Returns the timeout of a request's first attempt, for tasks that limit each attempt separately. The timeout is
-     * long enough to elect a new leader.
+     * Returns the timeout of a request's first attempt. It applies only to requests that have a per-attempt timeout in
+     * addition to their overall deadline. The timeout is long enough for a new leader to be elected.
      */
     public abstract long firstTryNanos();
 
@@ -67,7 +67,8 @@ public abstract class LeaderRequestRouter {
         attempt.markParked();
         schedule(attempt::wake, delayNanos);
         if (hasStopped()) {
-            // Fail the request here, because the shutdown may already have finished failing the parked requests.
+            // The member or client has stopped. Its shutdown fails all waiting requests, but may have done so before
+            // this request was added, so fail this one here.
             attempt.stop(notRunning());
         }
     }

@@ -6,8 +6,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A callback for a command of a client session. It distinguishes refusals that are recorded in the log from other
- * failures. An ordinary failure says nothing about other attempts to send the same command. A refusal in the log is
- * stored under the command's sequence number, so it proves that no earlier or later attempt is applied.
+ * failures.
+ *
+ * <p>The difference matters if the command was sent more than once. After an ordinary failure, another attempt may
+ * still have been applied. A refusal in the log is stored under the command's sequence number, so it proves that no
+ * earlier or later attempt is applied.
  */
 public interface SessionCommandCallback<T extends @Nullable Object> extends Reply<T> {
     /**

@@ -19,16 +19,16 @@ public interface RequestDestination {
         return memberId;
     }
 
-    /** Returns whether the target may forward the request to the leader. */
+    /** Returns whether this destination may forward the request to the leader instead of performing it. */
     boolean relays();
 
     /** Returns whether the locator would still send new requests to this destination. */
     boolean isCurrent();
 
-    /** Returns whether the locator now knows a different leader. */
+    /** Returns whether the {@code LeaderLocator} has learned of a different leader since it chose this destination. */
     boolean isReplaced();
 
-    /** Returns whether the target reports itself as the leader in the given response. */
+    /** Returns whether this destination names itself as the leader in the member list that it has sent. */
     boolean leads(MemberList reply);
 
     /** Called by the timer on every tick while the response to an attempt is overdue. */

@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 /**
  * The clock, timer and settings of the client, host or member that sends requests.
  *
- * @param timer runs tasks one at a time, as {@link Route#schedule} does
+ * @param timer runs delayed tasks one at a time, like {@link Route#schedule}
  * @param repeatsLostQueries whether a query is retried on the next leader if a leader fails without responding to it
- * @param codecs decodes a response that arrives while the application's thread is still sending the request
+ * @param codecs the executor that decodes a response if that response arrives before the application's thread has
+ *     finished sending the request
  */
 public record RequestSenderContext(
         Clock clock,
@@ -29,7 +30,10 @@ public record RequestSenderContext(
         void schedule(Runnable task, long delayNanos);
     }
 
-    /** Creates the sender for a member or host. The sender counts as stopped once the Raft node has stopped. */
+    /**
+     * Creates the context for requests that a member or host sends. Its {@code hasStopped} returns true once the Raft
+     * node has stopped.
+     */
     public static RequestSenderContext of(
             RaftNodeHolder node, RequestTimer timer, MemberTiming timing, boolean repeatsLostQueries, Executor codecs) {
         return new RequestSenderContext(

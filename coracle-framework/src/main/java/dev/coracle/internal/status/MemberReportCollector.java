@@ -47,7 +47,7 @@ public final class MemberReportCollector {
             CompletableFuture<MemberReport> report =
                     member.id() == status.id() ? new CompletableFuture<>() : StatusCall.ask(caller, member);
             if (member.id() == status.id()) {
-                // On the worker, because querying the free disk space may block.
+                // Build this member's own report on the worker thread, because querying the free disk space may block.
                 worker.execute(() -> report.complete(localStatus.report(status)));
             }
             timer.schedule(

@@ -68,8 +68,9 @@ public record CertificateRoles(List<String> names, String objection) {
     }
 
     /**
-     * Returns credentials for outgoing connections that refuse servers whose certificate was signed by a member or
-     * client. Credentials that the application has built itself are returned unchanged.
+     * Returns credentials for outgoing connections that also check who signed the server's certificate. They reject a
+     * certificate that was signed by a member or client instead of an authority. Credentials that the application has
+     * built itself are returned unchanged.
      */
     public static ChannelCredentials checkingSigners(ChannelCredentials credentials) {
         ReloadableCredentials source = GrpcCredentialsInspector.of(credentials).reloadable();
@@ -97,7 +98,7 @@ public record CertificateRoles(List<String> names, String objection) {
                 }
             }
         } catch (CertificateParsingException e) {
-            // Unreadable names grant no role.
+            // Ignore the error. If the certificate's subject alternative names cannot be parsed, they grant no role.
         }
         return new CertificateRoles(List.copyOf(names));
     }

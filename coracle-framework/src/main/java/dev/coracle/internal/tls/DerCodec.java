@@ -16,7 +16,10 @@ final class DerCodec {
     static final byte OCTET_STRING = 4;
     static final byte SEQUENCE = 0x30;
 
-    /** Stands for BER's indefinite length, with which the contents end at two zero bytes. */
+    /**
+     * The length value that represents BER's indefinite length. Such an element has no stated length, and its contents
+     * end at two zero bytes.
+     */
     private static final int INDEFINITE = -1;
 
     private static final int END_BYTES = 2;

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks a member's own certificate as its peers would. Problems cause only warnings, because the peers may trust other
- * authorities, and a running member recovers as soon as its files are renewed.
+ * Checks a member's own certificate in the way that its peers would. A problem causes a warning rather than a failure,
+ * for two reasons. The peers may trust other authorities than this member does, and a running member recovers as soon
+ * as its certificate files are renewed.
  */
 public final class MemberCertificateChecker {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -47,8 +48,8 @@ public final class MemberCertificateChecker {
     private Set<String> logged = Set.of();
 
     /**
-     * Creates the checker, and immediately runs the checks that do not depend on the member's address, so that the log
-     * explains a failing join.
+     * Creates the checker, and immediately runs the checks that do not need the member's address. If a bad certificate
+     * then prevents the member from joining, the reason has already been logged.
      */
     public MemberCertificateChecker(
             @Nullable ServerCredentials server, @Nullable ChannelCredentials channel, boolean roles, Clock clock) {
@@ -114,9 +115,11 @@ public final class MemberCertificateChecker {
     }
 
     /**
-     * Logs the certificate problems that have not been logged yet. Also logs if the member's own certificate is marked
-     * as a certificate authority (CA:TRUE). That is not added to the member's warnings, because it breaks nothing, and
-     * any warning makes {@code cluster status} fail.
+     * Logs the certificate problems that have not been logged yet.
+     *
+     * <p>This method also logs a message if the member's own certificate is marked as a certificate authority
+     * (CA:TRUE). That message is left out of the member's status warnings, because the flag breaks nothing and any
+     * status warning makes {@code cluster status} fail.
      */
     private void log(Set<String> found, List<List<X509Certificate>> paths) {
         Set<String> lines = new LinkedHashSet<>(found);

@@ -27,8 +27,8 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
     private static final int POOL_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors() - 1);
 
     /**
-     * The callback pool. All members and clients in the process share it, since callbacks may still run after those are
-     * closed.
+     * The thread pool for callbacks. It is shared by the whole process rather than owned by a member or client, because
+     * a callback may still have to run after its member or client has been closed.
      */
     private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
 
@@ -124,7 +124,7 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
 
     @Override
     public void runToEnd(String name, Runnable task) {
-        // Not a daemon: the process must not end before the log is closed.
+        // Use a non-daemon thread, so that the JVM does not exit before the task has closed the Raft log.
         Thread thread = new Thread(task, name);
         thread.setContextClassLoader(loader);
         thread.setDaemon(false);
@@ -142,8 +142,8 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
     }
 
     /**
-     * Returns an executor for a topic's publishers. It is never closed, so its threads end when idle. Each group
-     * submits one task at a time.
+     * Returns an executor that runs the publishers of one topic. The executor is never shut down, so its threads are
+     * set to exit when idle. Its queue stays short, because each Raft group submits only one task at a time.
      */
     Executor newPublishers(String topic, int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(

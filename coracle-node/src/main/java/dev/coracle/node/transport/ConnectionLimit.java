@@ -118,8 +118,9 @@ public final class ConnectionLimit implements AutoCloseable {
      */
     private void measure() {
         if (--usesUntilMeasurement < 0) {
-            // Divide the free descriptors, plus those that this port holds, into one equal share per port and one spare
-            // share. Under full load, all ports together then end up with about half of the available descriptors.
+            // Take the descriptors that are free or used by this port, and divide by the number of ports plus one.
+            // Other ports' connections reduce the free descriptors, so under full load all ports together settle at
+            // about half of the available descriptors.
             long share = ((long) freeFiles.getAsInt() + held()) / (openPorts.get() + 1);
             limit = (int) Math.min(maxConnections, share);
             usesUntilMeasurement = limit / 16;
@@ -142,7 +143,7 @@ public final class ConnectionLimit implements AutoCloseable {
      * A handle for one accepted connection. The server uses it to report whether the connection belongs to a client or
      * a cluster member, and when it closes.
      */
-    @SuppressWarnings("ReferenceEquality") // Each set represents a state, so sets are compared by identity.
+    @SuppressWarnings("ReferenceEquality") // The state field is compared to the sets with ==.
     public final class Place {
         private final Runnable evict;
 

@@ -18,8 +18,8 @@ import java.util.StringJoiner;
  */
 public final class AeronNode implements Node {
     /**
-     * The sync level at which the archive syncs each write's data before it counts as recorded. By default it never
-     * syncs.
+     * The value of Aeron's file sync level that makes the archive sync each write's data before reporting it as
+     * recorded. With Aeron's default level, the archive never syncs.
      */
     private static final int SYNC_DATA = 1;
 

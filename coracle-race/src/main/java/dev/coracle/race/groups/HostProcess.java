@@ -30,20 +30,23 @@ import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 
 /**
- * A child process of {@code race groups} that runs one host or all three. Like a {@link Trial}, it responds to each
- * command with one line.
+ * A child process of the {@code race groups} benchmark. It runs either one of the cluster's three hosts or all of them.
+ * Like a {@link Trial}, it reads commands from standard input and responds to each with one line.
  */
 final class HostProcess implements StorageObserver {
     /** The commands that this process accepts. Each is the first word of an input line. */
     enum Verb {
-        /** Waits until every group has a leader other than the host whose id follows. */
+        /** Takes a host ID as its argument, and waits until every group has a leader on some other host. */
         AWAIT_LEADERS,
         /**
-         * Sends commands to the leaders, and returns a {@link Sample}. The arguments are the number in flight and the
-         * duration in milliseconds.
+         * Sends proposals to the groups' leaders, and returns the measured {@link Sample}. The arguments are the number
+         * of concurrent proposals and the duration in milliseconds.
          */
         PROPOSE,
-        /** Like {@code PROPOSE}, but sends through any host. A third argument is the number of groups to use. */
+        /**
+         * Like {@code PROPOSE}, but sends each proposal through a random host, which need not be the leader. A third
+         * argument gives the number of groups to use.
+         */
         PROPOSE_ANYWHERE,
         /** Like {@code PROPOSE_ANYWHERE}, but sends queries instead of commands. */
         QUERY_ANYWHERE,
@@ -75,7 +78,8 @@ final class HostProcess implements StorageObserver {
     private final long otherDescriptors;
 
     private HostProcess() {
-        // The search for a missing resource opens every jar.
+        // Look up a missing resource, which makes the JVM open every jar on the class path. The count below then
+        // includes the jars' file descriptors.
         URL unused = ClassLoader.getSystemResource("missing");
         otherDescriptors = openDescriptors();
     }
@@ -85,9 +89,10 @@ final class HostProcess implements StorageObserver {
     }
 
     /**
-     * Starts the hosts and carries out orders.
+     * Starts the hosts, and then runs the commands that arrive on standard input.
      *
-     * @param arguments the hosts' numbers, separated by commas; the number of groups; and the site
+     * @param arguments first the comma-separated numbers of the hosts to run, then the number of groups, and then the
+     *     cluster's ports and directories in the format of {@code Site.parse}
      */
     public static void main(String[] arguments) throws InterruptedException {
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));
@@ -165,8 +170,8 @@ final class HostProcess implements StorageObserver {
             leaders.add(hosts.get((int) group.leader() - 1).client(group.name(), BlockingCounter.TYPE));
         }
         Meter meter = new Meter(BlockingCounter.commandsTo(leaders));
-        // A single group responds in order, so use the same load generator as for the standalone member that it is
-        // compared with.
+        // A single group is compared with a standalone member, so use the same load generator for both. That generator
+        // needs responses to arrive in order, which holds only for a single group.
         return leaders.size() == 1
                 ? meter.measure(Load.inFlight(inFlight), millis)
                 : meter.measureIndependent(inFlight, millis);

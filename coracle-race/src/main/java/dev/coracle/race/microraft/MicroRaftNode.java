@@ -19,7 +19,7 @@ abstract class MicroRaftNode implements Node {
 
     /** Makes the store of a node. */
     interface Stores {
-        /** A store in a file that does not exist yet. */
+        /** Creates a store in the given file, which must not exist yet. */
         RaftStore create(Path file) throws IOException;
     }
 

@@ -32,7 +32,7 @@ final class SocketTransport implements Transport {
     private final ServerSocket server;
     private final Map<RaftEndpoint, BlockingQueue<RaftMessage>> queues = new ConcurrentHashMap<>();
 
-    /** Creates a transport that listens on a port, but does not read messages yet. */
+    /** Creates a transport and binds its port. Incoming messages are not read until {@code receive} is called. */
     SocketTransport(int port) throws IOException {
         server = new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
     }

@@ -42,7 +42,10 @@ final class LockQueue {
         stores = Stream.generate(servers::store).limit(CONNECTIONS).toList();
     }
 
-    /** Adds waiters until there are {@code wanted}. The lock is held meanwhile, so that the queue does not move. */
+    /**
+     * Starts more waiter threads, until there are {@code wanted} in total. This method holds the lock until all of them
+     * are queued, so that none acquires it early.
+     */
     void growTo(int wanted) throws InterruptedException, TrialException {
         Hold gate = stores.get(0).lock(NAME).acquire();
         int before = waiters;

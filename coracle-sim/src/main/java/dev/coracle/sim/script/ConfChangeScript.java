@@ -14,7 +14,10 @@ import java.util.Set;
  * new member's progress shows how many commands preceded its addition.
  */
 final class ConfChangeScript implements ScriptLanguage {
-    /** The commands that identify a script as written in this language. */
+    /**
+     * The commands of this language. A script is recognized as a configuration change script by its use of these
+     * commands.
+     */
     static final Set<String> COMMANDS = Set.of("simple", "enter-joint", "leave-joint");
 
     private static final int MAX_INFLIGHT_MESSAGES = 10;
@@ -36,7 +39,7 @@ final class ConfChangeScript implements ScriptLanguage {
         } catch (InvalidConfChangeException e) {
             return String.valueOf(e.getMessage());
         } finally {
-            // Counts failed commands too.
+            // Advance the index after every command, even one that failed.
             lastIndex++;
         }
     }

@@ -69,7 +69,7 @@ final class Chain<V> extends AbstractList<V> {
         return Arrays.asList(elements).iterator();
     }
 
-    @SuppressWarnings("NullAway") // In a chain that is not empty, last is the appended element.
+    @SuppressWarnings("NullAway") // "last" is a valid V whenever the chain is not empty.
     private static <V> V element(Chain<V> chain) {
         return chain.last;
     }
@@ -91,7 +91,7 @@ final class Chain<V> extends AbstractList<V> {
         return true;
     }
 
-    @SuppressWarnings("ReferenceEquality") // The part that both chains share need not be compared.
+    @SuppressWarnings("ReferenceEquality") // Reaching the same object in both chains means that the rest is equal.
     private boolean equalsChain(Chain<?> other) {
         Chain<?> left = this;
         Chain<?> right = other;

@@ -6,6 +6,9 @@ import io.netty.util.concurrent.Future;
 final class Outcomes {
     private Outcomes() {}
 
-    /** Ignores a future. A failure closes the connection, which is handled elsewhere. */
+    /**
+     * Ignores the future of a Netty operation. This is safe because a failed operation closes the connection, and
+     * closed connections are handled elsewhere.
+     */
     static void ignore(Future<?> outcome) {}
 }

@@ -109,7 +109,8 @@ final class StreamReader {
 
         private void onSilent(String trouble) {
             if (streaming && type == StreamType.MESSAGES) {
-                // The outgoing streams to this peer may be dead too, so treat the latest messages as lost.
+                // The peer has gone silent on this incoming stream, so the outgoing streams to it may be dead too.
+                // Treat the messages recently sent to it as lost.
                 link.drop();
             }
             end(trouble);

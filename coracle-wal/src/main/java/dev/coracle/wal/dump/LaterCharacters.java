@@ -38,7 +38,8 @@ final class LaterCharacters {
 
     static boolean contains(int character) {
         int found = Arrays.binarySearch(RANGES, character);
-        // The character is in a range if it equals a bound, or if its insertion point is odd.
+        // RANGES alternates between first and last code points. So the character is in a range if the search finds it,
+        // or if its insertion point is odd (between a first and a last code point).
         return found >= 0 || -found % 2 == 0;
     }
 }

@@ -72,8 +72,8 @@ final class FieldWriter {
     }
 
     /**
-     * Writes an entry, preceded by its length and a checksum. The checksum continues from the state of the given
-     * instance.
+     * Writes an entry, preceded by its length and a checksum. The entry's bytes are added to {@code checksum} without
+     * resetting it, so the stored value also covers anything that was added earlier.
      */
     FieldWriter checkedEntry(Entry entry, Checksum checksum) {
         int length = sizeOf(entry);

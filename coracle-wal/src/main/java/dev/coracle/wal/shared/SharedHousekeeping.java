@@ -32,7 +32,10 @@ final class SharedHousekeeping implements Agent {
     private static final Logger LOG = LoggerFactory.getLogger(SharedHousekeeping.class);
     private static final long RETRY_NANOS = 1_000_000_000;
 
-    /** The interval for polling the free space, the journal's last sync, and the journal's failure. */
+    /**
+     * The interval at which this worker checks the free disk space, the position of the journal's last sync, and
+     * whether the journal has failed.
+     */
     private static final long POLL_NANOS = 100_000_000;
 
     private final Agent journalWork;
@@ -45,8 +48,8 @@ final class SharedHousekeeping implements Agent {
     private volatile Phase phase = Phase.IDLE;
 
     /**
-     * The journal index up to which the current compaction runs, which also serves as that compaction's ID. It changes
-     * only in the phase IDLE.
+     * The last journal index that the current compaction covers. It also identifies that compaction. It changes only
+     * while no compaction is running (the phase IDLE).
      */
     private volatile long round;
 
@@ -102,7 +105,10 @@ final class SharedHousekeeping implements Agent {
         wakeUp.run();
     }
 
-    /** Schedules the deletion of a group's released files, or of all its files if it has been durably dropped. */
+    /**
+     * Schedules the deletion of the entry files that a group no longer needs. If the group's deletion is already
+     * durable, all of its files are deleted.
+     */
     void tidy(GroupLog group) {
         untidy.put(group.key(), group);
         wakeUp.run();
@@ -146,16 +152,17 @@ final class SharedHousekeeping implements Agent {
         try {
             return turn(nowNanos);
         } catch (RuntimeException | Error e) {
-            // Mark the whole journal as failed. The error may have lost the copy of a group's log, and the journal's
-            // next snapshot would then omit that group.
+            // Mark the whole journal as failed. The error may have occurred while a group's log was being copied for
+            // compaction, and the journal's next snapshot would then omit that group.
             journal.abort();
             throw e;
         }
     }
 
     private int turn(long nowNanos) {
-        // Read the phase before draining "untidy". That ensures that the files of groups dropped before a compaction
-        // began are deleted before that compaction proceeds.
+        // Read the phase first, and only then delete the files of the groups in "untidy". If the phase shows a running
+        // compaction, every group dropped before that compaction began is already in "untidy". Its files are therefore
+        // deleted before the compaction continues.
         Phase now = phase;
         int work = journalWork.doWork(nowNanos);
         for (Map.Entry<Long, GroupLog> next = untidy.pollFirstEntry(); next != null; next = untidy.pollFirstEntry()) {

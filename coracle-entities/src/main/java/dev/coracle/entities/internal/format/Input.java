@@ -6,8 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request or log entry for a shard. Only {@link Batch} and {@link Letter} are stored in the log. In a request,
- * {@code shape} is the checksum of the caller's schema for the result.
+ * A request to a shard, or an entry in the shard's log. Only {@link Batch} and {@link Letter} are stored in the log.
+ *
+ * <p>Several requests have a {@code shape} component. It is a checksum of the schema with which the caller will decode
+ * the result.
  */
 public sealed interface Input
         permits Batch,
@@ -74,8 +76,8 @@ public sealed interface Input
     }
 
     /**
-     * A request to retry or discard a parked timer or message. The response is one byte, or empty if there is no such
-     * work.
+     * A request to retry or discard a timer or message that was set aside (parked). The response is one byte if the
+     * timer or message was found, and empty otherwise.
      */
     record Unpark(WorkId id, boolean discards) implements Input {
         public Unpark {

@@ -12,7 +12,10 @@ import java.util.TreeSet;
  * next batch.
  */
 final class PausedCommandClasses {
-    /** The classes that are paused in this shard, or automatically in another shard on this host. */
+    /**
+     * The names of the paused command classes. They include the classes that are paused in this shard, and the classes
+     * that another shard on this host has paused automatically.
+     */
     final Set<String> names;
 
     private final UncommittedBatchState batch;

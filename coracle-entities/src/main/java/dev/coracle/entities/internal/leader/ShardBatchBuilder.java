@@ -20,17 +20,24 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the batches of one shard on its leader. It alternates between calls, cleanup work and each queue of jobs
- * (timers and messages), one step at a time. Used only on the applier thread.
+ * Builds the batches of one shard on its leader. A batch combines the changes of many entity commands into one log
+ * entry. The builder fills it round-robin from client calls, cleanup work, and the queues of timers and messages. Used
+ * only on the applier thread.
  */
 public final class ShardBatchBuilder {
-    /** The maximum number of steps of each kind in a batch. */
+    /**
+     * The maximum number of rounds in which a batch is filled. Each round takes at most one item from each source of
+     * work, such as calls or timers.
+     */
     static final int MAX_ROUNDS = 512;
 
-    /** The interval at which a leader that is holding back all jobs checks whether they may run. */
+    /** While a leader is postponing all timers and messages, it checks at this interval whether they may run again. */
     private static final long HOLD_MILLIS = 50;
 
-    /** How often a leader checks whether a pause has ended, since a resume in another shard does not wake it. */
+    /**
+     * The interval at which a leader checks whether a paused command class has been resumed. Polling is needed because
+     * the class may be resumed in another shard, which does not wake this leader.
+     */
     private static final long PAUSE_MILLIS = 1000;
 
     private final EntitySchema<?> schema;
@@ -86,8 +93,9 @@ public final class ShardBatchBuilder {
             }
         } else {
             positions = new JobQueueScanCursors();
-            // This leader will not run the timer or message that its crash marker names. Remove the marker, or the next
-            // leader would suspect that item of a crash.
+            // A crash marker names the timer or message that a leader is about to run. This leader will not run it
+            // after all, so remove any marker from this term. Otherwise the next leader would suspect that timer or
+            // message of having caused a crash.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
         }
         Collections.rotate(sources, turns++);
@@ -111,9 +119,11 @@ public final class ShardBatchBuilder {
     }
 
     /**
-     * Adds the queues of timers and messages to a batch's sources of work. If one item is suspected of causing a crash,
-     * sets the crash marker for it instead, so that it runs alone in the next batch. Returns false if all timers and
-     * messages must wait.
+     * Adds the queues of timers and messages to {@code sources}, from which the batch is filled. Returns false, and
+     * adds nothing, if all timers and messages must wait.
+     *
+     * <p>They must wait, for example, while one of them is suspected of causing a crash. This method may then mark the
+     * suspect in the batch, so that the suspect runs alone in the next batch.
      */
     private boolean addJobs(TimerAndMessageRunner jobs, List<BooleanSupplier> sources) {
         PoisonJobSuspectTracker term = jobs.suspects();

@@ -27,8 +27,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one shard per entity type on the calling thread, for unit tests. It stands in for the framework: it drives the
- * batches, assigns log indexes, collects events and delivers messages.
+ * Runs one shard per entity type on the calling thread, for unit tests. This class takes the place of the Raft
+ * framework: it builds and applies each shard's log entries, assigns log indexes, collects events and delivers
+ * messages.
  */
 public final class InProcessTestShards {
     private static final int MAX_ROUNDS = 100_000;

@@ -10,8 +10,9 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uncommitted row changes on top of another row source. Each command has an overlay on top of its batch's overlay,
- * which is on top of the applied rows.
+ * A layer of uncommitted row changes on top of another row source. The layers are stacked: the applied rows are at the
+ * bottom, the changes of the current batch of commands lie above them, and the changes of the running command are on
+ * top.
  */
 public final class UncommittedRowOverlay implements RowSource {
     /** An upper bound on the size of a write's length fields in a log entry. */
@@ -99,8 +100,8 @@ public final class UncommittedRowOverlay implements RowSource {
         }
 
         /**
-         * Visits the overlay's changes up to and including {@code key}, or all remaining ones for null. Returns whether
-         * that key itself was changed.
+         * Passes the overlay's changed rows to the visitor, up to and including {@code key}. If {@code key} is null,
+         * passes all remaining changed rows. Returns whether the overlay has a change for {@code key} itself.
          */
         boolean visitOwnUpTo(byte @Nullable [] key) {
             boolean replaced = false;

@@ -31,10 +31,10 @@ public final class EntityHandlerRunner<S> {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
 
     /**
-     * A command to run, with its context.
+     * An encoded command that is to be run on the entity with the given key.
      *
-     * @param shape the checksum of the caller's schema for the result; null for a timer or a message, whose result is
-     *     discarded
+     * @param shape a checksum of the schema with which the caller will decode the result; null if the command comes
+     *     from a timer or a message, because its result is then discarded
      */
     public record Order(
             String key,
@@ -59,7 +59,7 @@ public final class EntityHandlerRunner<S> {
      * Runs a command, and records its changes in the given buffer. The caller may commit the buffer only if the
      * response reports no problem.
      */
-    @SuppressWarnings("unchecked") // The schema has checked that each request class is for state type S.
+    @SuppressWarnings("unchecked") // The schema ensures that commands use state type S.
     public Answer run(Order order, CommandChangeBuffer draft) {
         return guarded(draft.scope, order.key, () -> {
             Object request = draft.scope.decode(schema.requests().values(), order.command, order.key);
@@ -70,7 +70,7 @@ public final class EntityHandlerRunner<S> {
         });
     }
 
-    @SuppressWarnings("unchecked") // The schema has checked that each request class is for state type S.
+    @SuppressWarnings("unchecked") // The schema ensures that queries use state type S.
     public Answer run(Input.Ask ask, RowSource applied) {
         HandlerExecutionScope scope = new HandlerExecutionScope(applied);
         return guarded(scope, ask.key(), () -> {
@@ -136,7 +136,8 @@ public final class EntityHandlerRunner<S> {
             return Answer.of(Problem.refused(refusal.code(), refusal.getMessage()));
         }
         if (thrown instanceof Entities.InvalidKeyException) {
-            // Do not report this as a refusal, since that would silently drop a timer or a message.
+            // Report an invalid key as its own kind of problem. If it were reported as a refusal, a timer or message
+            // that caused it would be dropped silently.
             return Answer.of(Problem.of(Problem.Kind.INVALID_KEY, String.valueOf(thrown.getMessage())));
         }
         if (thrown != null) {
@@ -148,8 +149,8 @@ public final class EntityHandlerRunner<S> {
     }
 
     /**
-     * Logs an exception from a command or query, at exponentially growing intervals, since any caller may be able to
-     * cause them.
+     * Logs an exception thrown by a command or query. Unless debug logging is enabled, only the 1st, 2nd, 4th, 8th and
+     * so on exception is logged, so that callers cannot flood the log.
      */
     private void log(String key, Throwable thrown) {
         if (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled()) {

@@ -101,15 +101,15 @@ public final class EntityRequestTypeRegistry {
     }
 
     /**
-     * Encodes the command of a timer or a message, and checks that it can be decoded again. Throws if its class does
-     * not belong to this entity type.
+     * Encodes the command of a timer or a message, and checks that the command can be decoded again. Throws if the
+     * command's class does not belong to this entity type.
      */
     public byte[] encodeReadable(Object request) {
         requireListed(request);
         return requests.encodeReadable(request);
     }
 
-    @SuppressWarnings("unchecked") // The request's class declares R as its result type.
+    @SuppressWarnings("unchecked") // R is the result type that the request's class declares.
     public <R extends @Nullable Object> EntityValueCodec<R> resultOf(Object request) {
         requireListed(request);
         return (EntityValueCodec<R>) Objects.requireNonNull(

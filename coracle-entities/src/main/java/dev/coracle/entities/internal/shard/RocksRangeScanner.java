@@ -15,12 +15,14 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 
 /**
- * Scans a shard's RocksDB, and finds the empty key ranges in which tombstones slow its scans down. Not thread-safe.
+ * Scans key ranges in a shard's RocksDB, and detects subranges that have no rows but many tombstones. Not thread-safe.
  *
- * <p>An iterator has to step over each tombstone until a compaction removes it. It can, however, jump over a range that
- * was deleted in a newer write buffer. Flushing the write buffer and then deleting the empty range therefore makes the
- * next scan fast, without changing any row. RocksDB's {@code memtable_op_scan_flush_trigger} is no substitute, because
- * it ignores backward scans and helps only after a compaction.
+ * <p>Tombstones slow scans down, because an iterator has to step over each one until a compaction removes it. An
+ * iterator can, however, jump over a range that was deleted in a newer write buffer. Flushing the write buffer and then
+ * writing a range deletion for the empty subrange therefore makes the next scan fast, without changing any row.
+ *
+ * <p>RocksDB's {@code memtable_op_scan_flush_trigger} is no substitute, because it ignores backward scans and helps
+ * only after a compaction.
  */
 final class RocksRangeScanner {
     /** The minimum number of consecutive tombstones for which a range deletion is written to speed up later scans. */
@@ -36,8 +38,8 @@ final class RocksRangeScanner {
     private static final int MIN_PER_FLUSH = 10_000;
 
     /**
-     * The number of level-0 files at which no flush is started. It is half the number at which RocksDB slows down
-     * writes.
+     * This class starts no flush while RocksDB has at least this many level-0 files. RocksDB slows down writes at twice
+     * this number.
      */
     private static final int MAX_LEVEL_0_FILES = 10;
 
@@ -52,7 +54,10 @@ final class RocksRangeScanner {
 
     private long skippedSinceFlush;
 
-    /** Visits the rows, and returns empty ranges that the caller must delete before any other write. */
+    /**
+     * Passes the rows in a key range to {@code visitor}. Returns the subranges in which the scan found no rows but many
+     * tombstones. The caller must write a range deletion for each of them before it writes anything else.
+     */
     List<Range> scan(RocksDB db, byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor)
             throws RocksDBException {
         // Enable the counters on each call, because they are per thread.
@@ -90,7 +95,10 @@ final class RocksRangeScanner {
         return empty;
     }
 
-    /** Checks the status at each step, because a range that could not be read must never count as empty. */
+    /**
+     * Moves the iterator to its first or next row, and throws if the read failed. Without this check, a range that
+     * could not be read would look empty.
+     */
     private static void step(RocksIterator rows, boolean first, boolean descending) throws RocksDBException {
         if (first && descending) {
             rows.seekToLast();
@@ -111,7 +119,7 @@ final class RocksRangeScanner {
                 || new File(db.getName()).getUsableSpace() < MIN_FREE_BYTES) {
             return false;
         }
-        // Allow write stalls, because the call would otherwise wait for compactions.
+        // Allow the flush to stall writes. Otherwise flush() would block until pending compactions have finished.
         try (FlushOptions immediately =
                 new FlushOptions().setAllowWriteStall(true).setWaitForFlush(false)) {
             db.flush(immediately);

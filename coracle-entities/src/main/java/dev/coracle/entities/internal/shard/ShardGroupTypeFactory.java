@@ -16,8 +16,8 @@ import java.util.function.Function;
 /** Creates the {@link GroupType} that runs the shards of an entity type. */
 public final class ShardGroupTypeFactory {
     /**
-     * The group that is retrying a timer or message suspected of causing a crash, or the empty string. All entity types
-     * share this value, because a crash ends the whole JVM.
+     * The name of the group that is currently retrying a timer or message suspected of causing a crash, or the empty
+     * string if no group is. The field is shared by all entity types, because a crash ends the whole JVM.
      */
     private static final AtomicReference<String> RETRYING_GROUP = new AtomicReference<>("");
 
@@ -55,8 +55,9 @@ public final class ShardGroupTypeFactory {
     }
 
     /**
-     * Refuses anything but an entity's message. The framework already refuses proposals, but another group could send
-     * any input as a message.
+     * Refuses any input that is not a message from an entity. The framework already rejects commands that are proposed
+     * directly to a shard. This check is still needed because another Raft group could send any kind of input as a
+     * message.
      */
     private static void checkMessage(Input input) {
         if (!(input instanceof Letter)) {

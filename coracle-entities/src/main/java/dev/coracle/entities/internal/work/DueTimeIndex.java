@@ -8,11 +8,13 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An index of rows by due time, as one batch sees it. Entries that the batch adds become due in the next batch.
+ * An index of rows by due time, for use while one batch of commands is built. An entry that is added during the batch
+ * cannot become due before the next batch.
  *
- * <p>Searches avoid deleted entries, because RocksDB has to step over each one until it is compacted. A search
- * therefore starts at a stored cursor, after all finished entries. It ends shortly after the current time, because many
- * later entries may have been canceled, and looks further ahead only if it finds nothing.
+ * <p>RocksDB has to step over each deleted entry until a compaction removes it, so searches avoid the ranges where
+ * deleted entries are likely. A search starts at a stored position that lies after all finished entries. It ends
+ * shortly after the current time, because many later entries may have been canceled. Searches look further ahead only
+ * if they find nothing.
  */
 public final class DueTimeIndex {
     private static final int PAGE = 64;
@@ -39,8 +41,8 @@ public final class DueTimeIndex {
     private final long nowMillis;
 
     /**
-     * The index entries that have been read so far. This includes every applied entry before the position
-     * {@link #unread} that the current batch has not removed.
+     * The index entries that have been read from storage and are waiting to be processed. Reading continues at the
+     * position {@link #unread}.
      */
     private final Deque<Due> page = new ArrayDeque<>();
 
@@ -79,15 +81,18 @@ public final class DueTimeIndex {
         return due == null ? null : due.row;
     }
 
-    /** Steps over the entry that {@link #firstDue} has returned, and leaves it in the index. */
+    /**
+     * Skips the entry that {@link #firstDue} last returned, so that the search continues after it. The entry stays in
+     * the index.
+     */
     public void skipFirst() {
         firstSkipped = firstSkipped.min(position());
         page.removeFirst();
     }
 
     /**
-     * Moves the search position to a {@link #position} saved from an earlier batch. Must be called before the first
-     * search.
+     * Makes the search continue at a {@link #position} that was saved while an earlier batch of commands was built.
+     * Must be called before this object's first search.
      */
     public void seek(Progress.Cursor position) {
         firstSkipped = unread;
@@ -126,12 +131,15 @@ public final class DueTimeIndex {
         return page.size() == PAGE || (!page.isEmpty() && page.getLast().timeMillis() > nowMillis);
     }
 
-    /** Returns the cursor to store, which is before all entries, including skipped ones. */
+    /**
+     * Returns the position to store as the start of future searches. No remaining index entry lies before it, not even
+     * an entry that was skipped.
+     */
     Progress.Cursor cursor() {
         return position().min(firstSkipped);
     }
 
-    /** Returns a position that is before all entries that were not skipped. */
+    /** Returns the position at which a later search can continue. Only skipped entries can lie before that position. */
     public Progress.Cursor position() {
         Due first = first();
         return (first == null ? unread : new Progress.Cursor(first.timeMillis(), first.id(), 0)).min(firstAdded);

@@ -26,17 +26,17 @@ final class Budget {
     private static final long MIN_BYTES = 8 << 20;
 
     /**
-     * The memory usage up to which a connection counts as small. When the budget is used up, small connections may
-     * exceed it by an eighth in total. Their calls are also not evicted while the server waits for the memory of other
-     * evicted calls to be freed.
+     * A connection that uses at most this much memory counts as small, and is favored in two ways. First, small
+     * connections together may exceed the budget by an eighth. Second, their calls are not evicted merely because other
+     * evicted calls have yet to free their memory.
      */
     private static final int MODEST_BYTES = 32 << 10;
 
     private final long maxBytes;
 
     /**
-     * The memory reservations of the calls that may be evicted when the budget is used up. This field and all counters
-     * are guarded by this.
+     * The memory reservations of the calls that may be evicted when the budget is used up. This field and all byte
+     * counters are guarded by the budget's lock.
      */
     private final Set<Claim> evictable = new LinkedHashSet<>();
 
@@ -134,8 +134,9 @@ final class Budget {
             }
             while (usedBytes > maxBytes && !evictable.isEmpty()) {
                 Claim largest = Collections.max(evictable, Comparator.comparingLong(claim -> claim.bytes));
-                // Let connections that use little memory exceed the budget by an eighth. Calls that cannot be evicted,
-                // such as lock waiters with long values, could otherwise block them indefinitely.
+                // Let connections that use little memory exceed the budget by an eighth. Otherwise they could be locked
+                // out indefinitely when the budget is filled by calls that cannot be evicted, such as lock waiters with
+                // long values.
                 if (largest.share.bytes <= MODEST_BYTES && usedBytes <= maxBytes + maxBytes / 8) {
                     break;
                 }

@@ -29,7 +29,8 @@ public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]
     @Override
     public byte[] parse(InputStream in) {
         try {
-            // A compressed message has no known length. gRPC ends its stream at the size limit.
+            // A compressed message has no known length. Reading it to the end is still safe, because gRPC enforces the
+            // maximum message size on the stream.
             return in instanceof KnownLength ? in.readNBytes(in.available()) : in.readAllBytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

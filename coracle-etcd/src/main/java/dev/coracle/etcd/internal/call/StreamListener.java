@@ -17,9 +17,10 @@ final class StreamListener extends CallListener {
     private int leaderlessTicks;
 
     /**
-     * Creates a listener and its handler.
+     * Creates a listener for a call, and uses {@code method} to create the call's handler.
      *
-     * @param lacksLeader whether the client requires a leader, and none is known
+     * @param lacksLeader returns true if the client has asked to be served only while there is a leader, and no leader
+     *     is known
      */
     StreamListener(Admitted admitted, Function<Call, StreamHandler> method, BooleanSupplier lacksLeader) {
         super(admitted);
@@ -35,8 +36,8 @@ final class StreamListener extends CallListener {
 
     @Override
     public void onHalfClose() {
-        // Ignore the half-close if the call was evicted from the memory budget. It has lost a request, so it must not
-        // end as if all requests had been processed.
+        // Ignore the client's half-close if the server has dropped one of this call's requests to free memory.
+        // Otherwise the call could end normally, as if all its requests had been processed.
         if (!call.intake().isEvicted()) {
             call.guard(handler::onHalfClose);
         }
@@ -53,7 +54,8 @@ final class StreamListener extends CallListener {
     @Override
     void onRoom() {
         handler.onReady();
-        // Release unused memory in a later task, because the handler may use it in a task that it has just scheduled.
+        // onReady() may have just scheduled a task that needs the call's reserved memory. So release the unused memory
+        // in a separate task, which runs after that one.
         call.execute(call::releaseUnusedRoom);
     }
 

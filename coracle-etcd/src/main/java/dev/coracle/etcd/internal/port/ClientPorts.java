@@ -46,9 +46,9 @@ public final class ClientPorts {
     private static final long CLOSE_MILLIS = 1_000;
 
     /**
-     * The maximum number of bytes that are read from one connection before other connections are served. It is small
-     * because even this much can start 200 calls or cancel 600, and another client's lease renewal may have to wait for
-     * two or three such reads.
+     * The maximum number of bytes that are read from one connection before other connections are served. The limit is
+     * small so that a busy client cannot delay another client's lease renewal for long. Even 8 KiB can start 200 calls
+     * or cancel 600, and a renewal may have to wait for two or three such reads.
      */
     private static final int MAX_READ_BYTES = 8 << 10;
 
@@ -112,8 +112,9 @@ public final class ClientPorts {
                 .directExecutor()
                 .fallbackHandlerRegistry(methods)
                 .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
-                // Set the HTTP/2 limit to twice the server's own limits. A client that exceeds those limits then gets
-                // an error, instead of silently queuing its calls.
+                // gRPC clients silently queue calls that exceed the HTTP/2 limit on concurrent streams. Set that limit
+                // to twice the server's own limits, so that a client with too many calls hits the server's limits first
+                // and gets an error.
                 .maxConcurrentCallsPerConnection(2 * (limits.calls() + limits.streams()))
                 .flowControlWindow(WINDOW_BYTES)
                 .handshakeTimeout(Protocols.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
@@ -135,7 +136,7 @@ public final class ClientPorts {
      */
     public void close(Runnable endCalls) {
         servers.forEach(Server::shutdown);
-        // If this method is called a second time, the event loops are already shut down.
+        // Skip closing the HTTP/1 connections if an earlier call to close() has already shut down the event loops.
         ChannelGroupFuture answered = loops.isShuttingDown() ? null : http1.close();
         endCalls.run();
         if (answered != null) {

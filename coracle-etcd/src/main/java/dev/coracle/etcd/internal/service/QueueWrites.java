@@ -28,8 +28,8 @@ final class QueueWrites {
     private int underWay;
 
     /**
-     * The number of pending requests to run {@link #startWaiting}. Only the caller that raises it from 0 does the work,
-     * which prevents recursion.
+     * Counts the calls of {@link #startWaiting} that have not been processed yet. Only the call that raises the count
+     * from 0 starts writes, and it loops on behalf of the other calls. This prevents recursion.
      */
     private final AtomicInteger rounds = new AtomicInteger();
 

@@ -73,8 +73,8 @@ public final class Cursor {
     }
 
     /**
-     * Checks whether this cursor has read all events in its key range up to the given state's revision. The state must
-     * have been obtained from the change feed before this call.
+     * Checks whether this cursor has read all events in its key range, up to the revision of {@code state}. The caller
+     * must already have obtained {@code state} from the cursor's event feed.
      */
     boolean hasReached(StoreState state) {
         return isWaiting() || position() > state.revision();
@@ -131,8 +131,8 @@ public final class Cursor {
     }
 
     /**
-     * Starts waiting for the next event, after the cursor has moved past a page. Returns false if more events may
-     * already be available.
+     * Starts waiting for the next event in the cursor's key range. Call this after advancing the cursor past the events
+     * that were read. Returns false, and does not wait, if more events may already be available.
      */
     public boolean maybeWait() {
         quietRevision = -1;

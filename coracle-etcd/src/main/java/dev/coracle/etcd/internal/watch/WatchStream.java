@@ -88,8 +88,9 @@ public final class WatchStream implements StreamHandler {
     @Override
     public void onTick() {
         if (fragmenting) {
-            // End the stream if the client has stopped reading. The unsent fragments keep their revision's events in
-            // memory, even after a compaction.
+            // A fragmented response is only partly sent, so reset the stream if the client has stopped reading.
+            // Otherwise the unsent fragments would keep their events in memory, even after those events have been
+            // compacted.
             call.resetIfStalled();
         }
     }
@@ -240,8 +241,8 @@ public final class WatchStream implements StreamHandler {
 
     private void maybeReportProgress(StoreState state) {
         if (watchers.values().stream().anyMatch(watcher -> watcher.startsAfter(state.revision() + 1))) {
-            // A watch starts at a future revision, so drop the progress request, as etcd does. A response would make
-            // the client resume that watch from before its start revision.
+            // At least one watch starts at a future revision, so ignore the progress request, as etcd does. A client
+            // resumes its watches from the revision in a progress response, which would be too early for that watch.
             progressRequested = false;
         } else if (watchers.values().stream().allMatch(watcher -> watcher.cursor.hasReached(state))) {
             progressRequested = false;

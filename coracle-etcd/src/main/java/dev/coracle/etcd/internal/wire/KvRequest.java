@@ -53,7 +53,10 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
                 RANGE.decode(bytes).flag(SERIALIZABLE));
     }
 
-    /** Checks whether a range request specifies a sort order. Without one, results ascend by the sort target. */
+    /**
+     * Checks whether an encoded range request sets its {@code sort_order} field. If it does not, the results are sorted
+     * in ascending order of the request's {@code sort_target}.
+     */
     public static boolean namesOrder(byte[] range) throws CodecException {
         return RANGE.decode(range).flag(SORT_ORDER);
     }
@@ -71,13 +74,13 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
         if (lacksOperation(txn)) {
             throw refusalOfMissingOperation(txn);
         }
-        // Unlike in etcd, a transaction with only conditions is linearizable, since the client did not ask for a weaker
-        // guarantee.
+        // A transaction that has conditions but no operations is treated as linearizable, because the client did not
+        // ask for a serializable read. This differs from etcd.
         boolean hasOperations = !txn.success().isEmpty() || !txn.failure().isEmpty();
         return new KvRequest(txn, hasOperations && ALL_SERIALIZABLE.decode(bytes));
     }
 
-    @SuppressWarnings("ReferenceEquality") // Compared by identity, since a real read may be equal.
+    @SuppressWarnings("ReferenceEquality") // A real read may equal the NO_OPERATION marker.
     private static boolean lacksOperation(Op op) {
         return op instanceof Op.Txn txn
                 ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvRequest::lacksOperation)

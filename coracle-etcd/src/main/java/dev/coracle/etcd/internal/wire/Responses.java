@@ -12,7 +12,10 @@ import dev.coracle.store.internal.wire.EtcdResultCodec;
 import java.util.List;
 import java.util.function.Function;
 
-/** The fields of etcd's responses that follow the header. */
+/**
+ * Factory methods for etcd's responses. Most return only the body of a response, which consists of the fields after the
+ * header.
+ */
 public final class Responses {
     /** The watch ID in a response that does not concern a particular watch. */
     public static final long NO_WATCH = -1;
@@ -37,7 +40,9 @@ public final class Responses {
         return Response.of(out -> out.message(1, Body.CODEC, result(new Result.Get(0, entries, 0, false))));
     }
 
-    /** The last response of {@code RangeStream}. */
+    /**
+     * Returns the final response of a {@code RangeStream} call, which contains the header and the remaining results.
+     */
     public static Response lastChunk(Header header, Result.Get rest) {
         return Response.of(out -> out.message(1, Body.CODEC, range -> {
             range.message(1, Body.CODEC, header);

@@ -34,7 +34,10 @@ final class DeliveryAckProposer {
     private final EffectProposer proposals;
     private final EffectProcessingThread worker;
 
-    /** The acknowledgements that are not logged yet, in order of arrival so that none starves. */
+    /**
+     * The acknowledgements that have not been written to the log yet. They are kept in order of arrival, so that no
+     * topic or recipient waits indefinitely.
+     */
     private final Map<OutboxAddress, EffectId> unlogged = new LinkedHashMap<>();
 
     /**

@@ -15,13 +15,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's request about a group's effects (outgoing events, messages and timers). Every action responds with the
- * resulting status.
+ * An operator's request about a group's effects (outgoing events, messages and timers). The response is the status of
+ * those effects after the action.
  *
- * @param name the topic or group that the action applies to; otherwise empty
- * @param id the last event to drop. Other actions use only its index field, for a numeric argument such as the time in
- *     milliseconds for which the group is to refuse commands.
- * @param control performs the task on the leader; null in a client
+ * @param name the topic or group that the action applies to, or the empty string if the action needs none
+ * @param id for {@code DROP}, the last event to drop. Other actions use the ID's index field to carry a numeric
+ *     argument, such as a duration in milliseconds
+ * @param control the handler that performs the task on the leader; null in a client
  */
 public record EffectAdminTask(
         Action action, String name, EffectId id, @Nullable EffectAdminRequestHandler control)
@@ -34,17 +34,20 @@ public record EffectAdminTask(
         ACCEPT_GAP,
         MARK,
         /**
-         * Checks for a gap in the messages to a group. Members of format level 7 do not support this action or those
-         * declared after it.
+         * Checks whether any messages to a group have been lost. Members that support only format level 7 know neither
+         * this action nor the actions declared after it.
          */
         COMPARE,
-        /** Refuses commands, as the first step of a {@link GroupDeletionFence}. */
+        /**
+         * Makes the group refuse new commands. This is the first step of preparing a group for deletion; see
+         * {@link GroupDeletionFence}.
+         */
         REFUSE_COMMANDS,
         CLOSE,
         OPEN
     }
 
-    /** Creates a task for a caller outside the group. */
+    /** Creates a task for a client to send to the group's leader. {@code number} is the action's numeric argument. */
     public static EffectAdminTask of(Action action, String name, long number) {
         return new EffectAdminTask(action, name, new EffectId(0, number, 0), null);
     }

@@ -126,8 +126,8 @@ public final class EffectStatusReporter {
             return InterGroupMessageSender.HELD;
         }
         String problem = leads() ? dispatcher.problemOf(address) : "";
-        // Hide the "effects are held" problem if an operator has released them since. The dispatcher clears it only at
-        // its next delivery attempt.
+        // After a restore, deliveries are suspended (HELD) until an operator releases them. The dispatcher keeps
+        // reporting HELD until its next delivery attempt, so hide that report if the release has already happened.
         return (problem.equals(EventBatchSender.HELD) || problem.equals(InterGroupMessageSender.HELD))
                         && state.origin().publishingCluster() == clusterId
                 ? ""
@@ -182,7 +182,8 @@ public final class EffectStatusReporter {
                         + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));
             }
         }
-        // Do not warn if expired keys fill the space, since those may stay until new keys need it.
+        // Warn that the space for idempotency keys is nearly full, unless the oldest key expired a while ago. Expired
+        // keys may be kept until new keys need their space, so they are no cause for concern.
         if (limits.keys.fill() >= WARNING_FILL
                 && since(counts.firstExpiryMillis()).compareTo(PATIENCE) < 0) {
             warnings.add(limits.keys.describe() + "; there it refuses new keys until old ones expire");

@@ -23,21 +23,27 @@ public interface MessageRecipientLookup {
         return CatalogueState.EMPTY;
     }
 
-    /** Replies with the up-to-date catalogue, or fails if no majority of the hosts is reachable. */
+    /**
+     * Completes {@code reply} with the up-to-date catalogue of groups. Fails {@code reply} if a majority of the hosts
+     * cannot be reached.
+     */
     default void catchUp(Reply<CatalogueState> reply) {
         reply.done(catalogue());
     }
 
-    /** Returns whether the cluster requires the format level at which groups can be deleted. */
+    /**
+     * Returns whether groups may be deleted in this cluster, which is the case once the cluster has switched to a
+     * format level that supports deletion.
+     */
     default boolean mayBeDeleted() {
         return false;
     }
 
     /**
-     * Returns whether a group that does not exist could only be created by a request at run time. If so, there is no
-     * point in waiting for a host to declare it at startup.
+     * Returns whether a missing group can come into existence only through a request at run time, rather than through a
+     * host's declaration at startup. If so, the caller need not wait for a host to declare the group.
      *
-     * @param type the group's type, or the empty string if the group is the sender of a message that is being returned
+     * @param type the group's type, or the empty string if an undeliverable message is being returned to the group
      */
     default boolean isCreatedAtRunTime(String group, String type) {
         return false;

@@ -4,8 +4,8 @@ import dev.coracle.internal.effects.state.EffectState;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Carries out a group's effects while this member is the leader: it publishes events, sends messages and fires timers.
- * It runs one iteration whenever something has changed. Thread-safe.
+ * Publishes a group's events, sends its messages and fires its timers, while this member is the group's leader. Each
+ * time it is woken, it checks once for all such work. Thread-safe.
  */
 public final class OutboxAndTimerProcessor {
     private final EffectActivationPolicy beginPolicy;
@@ -25,12 +25,12 @@ public final class OutboxAndTimerProcessor {
     private volatile long leadingTerm;
 
     /**
-     * The last term in which this leader has applied all earlier entries. Until then it would repeat work that is
-     * already done.
+     * The latest term in which this member, as leader, has applied all entries from earlier terms. A new leader waits
+     * for that before it starts work, because it would otherwise repeat work that is already done.
      */
     private volatile long readyTerm;
 
-    // Confined to the worker.
+    // The next two fields are accessed only by the worker thread.
     private boolean catchingUp;
     private boolean activating;
 

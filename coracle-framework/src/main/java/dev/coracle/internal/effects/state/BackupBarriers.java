@@ -5,15 +5,19 @@ import java.util.Deque;
 import java.util.OptionalLong;
 
 /**
- * Tracks a group's backup mark, the number that identifies the latest consistent backup of several groups. A backup
- * includes each group's log up to the entry at which the group reached that backup's mark. Messages and
- * acknowledgements carry their sender's mark, and raise their receiver's mark before they take effect. A backup
- * therefore never includes a received message without its sending. Not thread-safe.
+ * Determines where a group's log must be cut off for a backup that is consistent across several groups. Not
+ * thread-safe.
+ *
+ * <p>Each such backup has a number, called its mark. Each group tracks the highest mark that it has seen. A backup
+ * includes a group's log entries before the one that raised the group to the backup's mark.
+ *
+ * <p>Messages and acknowledgements carry their sender's mark, and raise the receiver's mark before they take effect. So
+ * if a backup includes the receipt of a message, it also includes the sending of that message.
  */
 final class BackupBarriers {
     /**
-     * The number of recent backups for which a member remembers where they end in its log. This is enough for all
-     * backups that a host sends concurrently.
+     * A member remembers the last log index of this many recent backups. The number covers all backups that a host can
+     * send concurrently.
      */
     private static final int KEPT_RAISES = 32;
 
@@ -46,8 +50,9 @@ final class BackupBarriers {
     }
 
     /**
-     * Returns the index of the last log entry that belongs in the consistent backup with the given number. Returns
-     * empty if this member does not remember applying the entry that reached that number.
+     * Returns the index of the last log entry that belongs in the backup with the number {@code mark}. That is the
+     * entry just before the one that raised the group's backup number to at least {@code mark}. Returns empty if this
+     * member has no record of such an entry.
      */
     OptionalLong lastIndexBefore(long mark) {
         return raises.stream()

@@ -92,7 +92,10 @@ final class DueTimeOrderedSet {
         return found;
     }
 
-    /** Removes and returns the timer that an entry names, or returns null if that timer may not fire. */
+    /**
+     * Removes and returns the timer that the log entry {@code fire} refers to. Returns null if that timer has been
+     * removed or replaced, or if it must wait for an earlier timer.
+     */
     @Nullable
     PendingEffect take(EffectLogEntry.FireTimer fire) {
         Slot slot = byName.get(fire.name());
@@ -159,7 +162,10 @@ final class DueTimeOrderedSet {
         }
     }
 
-    /** Compacts the list of slots. Their relative order is preserved, and so is the order of {@link #byTime}. */
+    /**
+     * Removes the nulls that deleted items have left in {@code inOrderOfIds}, and renumbers the remaining slots. The
+     * slots keep their relative order, so {@link #byTime} stays sorted.
+     */
     private void closeGaps() {
         inOrderOfIds.removeIf(Objects::isNull);
         inOrderOfIds.trimToSize();

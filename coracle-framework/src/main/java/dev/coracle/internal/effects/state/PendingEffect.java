@@ -17,14 +17,17 @@ import java.nio.charset.StandardCharsets;
  * @param name the name of a timer or a key, as produced by {@link #nameOf}; otherwise empty
  * @param payload the encoded content, which must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // Items are never compared.
+@SuppressWarnings("ArrayRecordComponent") // equals() is never called on this record.
 public record PendingEffect(EffectId id, long timeMillis, String name, byte[] payload) {
     /**
      * The estimated heap overhead of an item: this object, its ID, the payload's array header, and its slot in a list.
      */
     private static final int OVERHEAD_BYTES = 96;
 
-    /** The additional heap overhead of a named item: the name's objects, and the nodes of a {@link DueTimeOrderedSet}. */
+    /**
+     * The additional heap overhead of a timer or idempotency key. It covers the name string and the collection nodes in
+     * a {@link DueTimeOrderedSet}.
+     */
     private static final int NAMED_OVERHEAD_BYTES = 160;
 
     /**

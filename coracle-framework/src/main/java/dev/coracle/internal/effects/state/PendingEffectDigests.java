@@ -36,12 +36,13 @@ final class PendingEffectDigests {
     private volatile long recorded;
 
     /**
-     * The index of the last fully applied entry that could have produced effects. Entries that produced none are
-     * included, because members must agree on that too.
+     * The index of the last fully applied log entry that could have produced effects, whether or not it did. An entry
+     * without effects counts because members must also agree that it produced none.
      */
     private volatile long last;
 
-    // The digest of the entry that is being applied. Applier thread only.
+    // The next two fields describe the log entry that is being applied: whether add() was called for it, and its digest
+    // so far. Only the applier thread accesses them.
     private boolean touched;
     private long current;
 
@@ -73,16 +74,16 @@ final class PendingEffectDigests {
     }
 
     /**
-     * Returns whether an effect may be carried out, because its entry's digest is in the log or the group logs no
-     * digests.
+     * Returns whether an event, message or timer may be delivered or fired. That is allowed once the digest of the
+     * command that produced it is in the log. It is always allowed if the group does not log digests.
      */
     boolean covers(PendingEffect effect) {
         return !isOn() || effect.id().index() <= recorded;
     }
 
     /**
-     * Adds a digest to the entry that is being applied. A digest of 0 records that the application was called and
-     * produced no effects.
+     * Adds one effect's digest to the digest of the log entry that is being applied. Pass 0 to record that the
+     * application was called but produced no effects.
      */
     void add(long digest) {
         if (isOn()) {
@@ -96,8 +97,8 @@ final class PendingEffectDigests {
     }
 
     /**
-     * Stores the digest of the entry that has just been applied. Returns whether the leader's background work must be
-     * woken to write it to the log.
+     * Stores the digest of the log entry that has just been applied. Returns true if the caller must wake the leader's
+     * background worker, which writes digests to the log.
      */
     boolean endEntry(long index) {
         Check.that(index > last, "the effects of entry %d follow those of %d", index, last);
@@ -119,12 +120,18 @@ final class PendingEffectDigests {
         return last != recorded;
     }
 
-    /** Returns the log entry that records all unrecorded digests, or null if there are none. */
+    /**
+     * Builds a log entry that covers all digests that are not in the log yet. Returns null if there are no such
+     * digests.
+     */
     EffectLogEntry.@Nullable Digest next(int applicationVersion) {
         return !isOpen() ? null : new EffectLogEntry.Digest(recorded, last, sumTo(last), applicationVersion);
     }
 
-    /** Returns whether a digest entry directly follows the recorded ones, and so is neither stale nor a duplicate. */
+    /**
+     * Returns whether the given digest entry starts exactly where the digests already in the log end. If not, the entry
+     * is stale or a duplicate.
+     */
     boolean isNext(EffectLogEntry.Digest entry) {
         return isOn() && entry.after() == recorded;
     }

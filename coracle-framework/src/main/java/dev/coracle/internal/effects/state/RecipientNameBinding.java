@@ -5,10 +5,11 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * Binds a recipient's name to one particular group, so that no message reaches a later group of the same name.
+ * Ties the name of a message recipient to one particular Raft group. If that group is deleted and another is created
+ * with the same name, the new group does not receive the old group's messages.
  *
- * @param cluster the ID of the cluster of hosts; the group ID is meaningless if the sender is restored into another
- *     cluster
+ * @param cluster the ID of the cluster of hosts in which {@code group} is valid; it matters if the sender is restored
+ *     into another cluster
  * @param group the ID of the recipient, or of its first shard
  * @param senderCluster the sender's own cluster ID, which changes when the sender is restored or recovered
  */

@@ -22,7 +22,7 @@ public final class LeaderBalanceAggregator {
     private final int parts;
     private final Reply<Integer> reply;
 
-    // Guarded by this until all parts have finished.
+    // The counters below are guarded by this object's lock until the last result has arrived.
     private int ended;
     private int moved;
     private int failed;
@@ -52,8 +52,9 @@ public final class LeaderBalanceAggregator {
     }
 
     /**
-     * Asks another host to balance the leadership of the groups that it leads, among those that run on only some hosts.
-     * An unreachable host is not treated as an error, since it cannot be leading any group.
+     * Asks another host to rebalance the leadership of the groups that it leads. This concerns only groups that have
+     * replicas on a subset of the hosts. An unreachable host is not treated as an error, because it is assumed to lead
+     * no group.
      */
     public void ask(GroupContext root, long host, long leftNanos) {
         String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");

@@ -95,7 +95,10 @@ public final class HostFreeCapacityCalculator {
                 - reservedDiskBytes.getOrDefault(host, 0L);
     }
 
-    /** Returns the part of a replica's size that the host's own figures do not include yet. */
+    /**
+     * Returns how much more disk space and heap a group's replica will need on a host. This is the replica's full size
+     * minus the part that the host has already reported as used.
+     */
     private GroupSize needed(CatalogueGroupRecord row, long host) {
         GroupSize whole = sizes.computeIfAbsent(row.id(), id -> survey.sizeOf(row));
         GroupSize loaded = survey.figuresOf(host).sizes().getOrDefault(row.id(), new GroupSize(0, 0));

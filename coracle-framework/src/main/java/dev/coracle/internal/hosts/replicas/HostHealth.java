@@ -95,8 +95,8 @@ public final class HostHealth implements HostedGroupsStatus {
     }
 
     /**
-     * Polls the status until the host is first ready, so that readiness does not depend on when others request the
-     * status.
+     * Polls this host's status until the host is ready for the first time. Readiness is updated only when the status is
+     * requested, so without polling it would depend on the timing of outside requests.
      */
     public void watchStart(MemberStatusProvider root, World.Worker worker) {
         startNanos = timing.nanoTime();
@@ -142,8 +142,8 @@ public final class HostHealth implements HostedGroupsStatus {
 
     @Override
     public void addTo(RaftStatus root, long deadlineNanos, Reply<RaftStatus> reply) {
-        // Check for unreplaced replicas before reading the catalogue. If the check finds none, the catalogue then
-        // includes their replacements.
+        // First check whether any replicas still await replacement, and only then read the catalogue. In this order, if
+        // no replica is waiting, the catalogue is sure to include all replacements.
         String missing = copies.unreadyReason();
         CatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
@@ -180,7 +180,8 @@ public final class HostHealth implements HostedGroupsStatus {
             readiness.onHostUnready();
             return root.activity().unreadyReason();
         }
-        // Stay unready if the application contradicts a log, so that a rolling deployment stops at this host.
+        // Stay unready if the running version of the application conflicts with a replica's log. A rolling deployment
+        // of that version then stops at this host.
         for (ReplicaSlot slot : replicas.slots()) {
             if (slot.contradictsLog()) {
                 return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
@@ -213,7 +214,8 @@ public final class HostHealth implements HostedGroupsStatus {
         if (replica == null || slot == null || slot.isIdleByChoice()) {
             return false;
         }
-        // Wait for any replica that votes, even during a move, because its group depends on it.
+        // The host is not ready until each of its voting replicas is, because the group's quorum depends on that
+        // replica. This applies even while the replica is being moved.
         boolean votes = group.voters().contains(host);
         boolean knowsVoters = group.leader() != 0 && group.unreadyReason().isEmpty();
         return votes || (replica.leaving() ? !knowsVoters : row.target() != host);

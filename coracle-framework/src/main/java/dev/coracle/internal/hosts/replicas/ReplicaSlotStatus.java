@@ -68,15 +68,16 @@ public final class ReplicaSlotStatus {
             return state.problem();
         }
         String text = CatalogueReplicaRecord.namingHosts(reason.text());
-        // The error text may advise replacing the whole member, so add how to replace only this replica. Omit that
-        // advice if a class is missing, because a new replica would fail too.
+        // The error text may advise replacing the whole member, which here means the whole host. So add a hint on how
+        // to replace only this replica. Omit the hint if the cause is a missing Java class, because a new replica would
+        // fail in the same way.
         return mayBeDamaged() && !lacksCode(reason.cause())
                 ? text + ". On a host, `cluster repair " + name + " --on " + host + "` replaces this replica alone"
                 : text;
     }
 
     private static boolean lacksCode(@Nullable Throwable failure) {
-        // The limit guards against a cycle of causes.
+        // Examine at most 10 causes, because the chain of causes could contain a cycle.
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .limit(10)
                 .anyMatch(LinkageError.class::isInstance);

@@ -17,7 +17,7 @@ public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S 
     private final CompletableFuture<GroupEngine<C, R, S>> started;
     private final CompletableFuture<StopReason> stopped;
 
-    @SuppressWarnings("unchecked") // The cast is safe, because the caller has checked the group's type.
+    @SuppressWarnings("unchecked") // The caller has checked that the group has types C, R, S.
     public UncreatedReplicaPlaceholder(
             CompletableFuture<GroupEngine<?, ?, ?>> running,
             Supplier<String> whyNotRunning,

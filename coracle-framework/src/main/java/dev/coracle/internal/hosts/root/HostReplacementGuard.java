@@ -27,8 +27,8 @@ final class HostReplacementGuard {
     private static final int MAX_NAMED_GROUPS = 5;
 
     /**
-     * How long a refused join is reported as a warning, in request timeouts. A host that keeps trying to join retries
-     * within this time, so the warning then stays.
+     * How long the warning about a refused join stays in the status, as a multiple of the request timeout. A joining
+     * host retries within this time, so the warning stays for as long as the host keeps trying.
      */
     private static final int WARNING_TIMEOUTS = 2;
 
@@ -71,8 +71,8 @@ final class HostReplacementGuard {
 
     private static List<Long> voters(CatalogueGroupRecord row, ReplicaReportCollector.Answers answers) {
         return answers.of(row).entrySet().stream()
-                // Ignore replicas that are still arriving, which may have applied only their group's first
-                // configuration.
+                // Ignore a replica that does not list itself as a voter. It is still being moved to its host, and may
+                // know only the group's very first configuration.
                 .filter(each -> each.getValue().lastVoters().contains(each.getKey()))
                 .map(Map.Entry::getValue)
                 .max(Comparator.comparingLong(report -> report.status().applied()))

@@ -91,7 +91,10 @@ public final class ApplierQueue {
         return outstanding > 0;
     }
 
-    /** Checks whether the unfinished tasks consist of only a few small commands and reads. */
+    /**
+     * Checks whether the state machine has only a little work queued: a few small commands and reads, and no other kind
+     * of task.
+     */
     public boolean holdsLittle() {
         return weight < LITTLE_BYTES;
     }

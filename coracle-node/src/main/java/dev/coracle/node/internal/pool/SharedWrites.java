@@ -27,8 +27,8 @@ public final class SharedWrites {
     private final Consumer<Throwable> onError;
 
     /**
-     * The writers that have appended a batch and are waiting for the shared sync. This field and the next are accessed
-     * only by the thread that runs the writers.
+     * The writers that have appended a batch and are waiting for the shared sync. This field and {@code failure} are
+     * accessed only by the thread that runs the writers.
      */
     private final List<Writer> appended = new ArrayList<>();
 

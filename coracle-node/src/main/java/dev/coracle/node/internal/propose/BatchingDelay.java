@@ -46,8 +46,9 @@ public final class BatchingDelay {
     private static final long GAP_NANOS = 100_000;
 
     /**
-     * How long a batch waits for the callers of the previous batch to propose again, as a multiple of the last commit's
-     * duration. A remote caller needs one network round trip, which takes about as long as a commit.
+     * How long the next batch waits for the previous batch's callers to send new proposals, as a multiple of the last
+     * commit's duration. The commit duration serves as an estimate of a network round trip, which a remote caller needs
+     * before its next proposal arrives.
      */
     private static final int RETURN_TIME_FACTOR = 2;
 
@@ -111,8 +112,8 @@ public final class BatchingDelay {
     private long countedNanos;
 
     /**
-     * The net latency per proposal that batching delays have saved since they were last suspended. If it becomes too
-     * negative, they are suspended again.
+     * The latency that batching delays have saved minus the latency that they have added, per proposal, since delays
+     * were last suspended. If this balance falls too far below zero, delays are suspended again.
      */
     private long balanceNanos;
 
@@ -120,9 +121,9 @@ public final class BatchingDelay {
     private long spentNanos;
 
     /**
-     * The length of the next suspension of batching delays, as a multiple of the time spent in delays since the last
-     * suspension. The factor is quadrupled at each suspension, and halved whenever delays have paid off or have filled
-     * a batch.
+     * Determines how long the next suspension of batching delays lasts: this factor times the total time spent in
+     * delays since the last suspension. The factor is quadrupled at each suspension. It is halved whenever delays have
+     * saved more latency than they added, or have filled a batch.
      */
     private int pauseFactor = 1;
 

@@ -48,13 +48,13 @@ public final class UncommittedEntries {
     }
 
     /**
-     * Keeps the budget reserved for a batch of {@code count} entries if the Raft core has appended the batch, and
-     * releases it otherwise.
+     * Handles the outcome of proposing a batch of {@code count} entries. If the Raft core has appended the batch, the
+     * memory reserved for it stays charged to the budget. Otherwise that memory is released.
      */
     void onProposed(Proposal proposal, int count) {
         if (share.isLimited() && proposal.outcome() == ProposalOutcome.APPENDED) {
             while (!charges.isEmpty() && charges.getLast().lastIndex() >= proposal.firstIndex()) {
-                // Another leader has replaced these entries in the meantime.
+                // The new batch reuses these indexes, so the older entries were overwritten. Release their memory.
                 share.release(charges.removeLast().bytes());
             }
             charges.addLast(new Charge(proposal.firstIndex() + count - 1, batchBytes));
@@ -65,24 +65,25 @@ public final class UncommittedEntries {
     }
 
     /**
-     * Records that this node has become the leader, so that the uncommitted entries already in its log will be charged
-     * to the budget. Those entries are all stored by now, because they were written before the node's own vote.
+     * Records that this node has become the leader. The next call to {@code release} then charges the log's existing
+     * uncommitted entries to the memory budget. Those entries are all on disk by now, because they were written before
+     * this node's vote for itself.
      */
     public void onElected() {
         inherits = true;
     }
 
     /**
-     * Releases the budget of committed and replaced entries. Call this only after the Raft core's available output has
-     * been handled.
+     * Returns the memory of committed or overwritten entries to the budget. Call this only after the event loop has
+     * processed all pending output of the Raft core.
      */
     public void release(long commit) {
         if (inherits && share.isLimited()) {
             inherits = false;
             chargeStored(commit);
         }
-        // Release committed batches. If the whole log is committed, release all batches, because the rest were
-        // overwritten by another leader and the commit index may never reach them.
+        // Release the memory of each committed batch. If the whole log is committed, also release the batches beyond
+        // its end. Another leader has overwritten those, and the commit index may never reach their indexes.
         while (!charges.isEmpty()
                 && (charges.getFirst().lastIndex() <= commit || (writes.count() == 0 && log.lastIndex() <= commit))) {
             share.release(charges.removeFirst().bytes());
@@ -100,7 +101,7 @@ public final class UncommittedEntries {
         for (long next = commit + 1; next <= log.lastIndex(); ) {
             List<Entry> page = log.readStored(next, PAGE_BYTES);
             if (page.isEmpty()) {
-                // A write in progress has replaced the remaining entries.
+                // A pending log write is overwriting the remaining entries, so do not charge them.
                 return;
             }
             long bytes = page.stream().mapToLong(Entry::encodedSize).sum();

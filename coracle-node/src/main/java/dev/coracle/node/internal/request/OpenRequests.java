@@ -118,8 +118,8 @@ public final class OpenRequests {
     }
 
     /**
-     * Fails the requests whose deadline has passed, and frees the room that ended requests took in the request queue.
-     * Called at the end of each iteration of the event loop.
+     * Fails the requests whose deadline has passed. Also subtracts the size of all finished requests from the request
+     * queue's byte count. Called at the end of each iteration of the event loop.
      */
     public void endTurn(long nowNanos) {
         wheel.expire(nowNanos, expire);
@@ -130,7 +130,10 @@ public final class OpenRequests {
         }
     }
 
-    /** Returns the time until a request may expire, or {@code maxNanos} if that is less. */
+    /**
+     * Returns how long the event loop may sleep before it must check for expired requests. The result is at most
+     * {@code maxNanos}.
+     */
     public long restNanos(long nowNanos, long maxNanos) {
         return wheel.restNanos(nowNanos, maxNanos);
     }

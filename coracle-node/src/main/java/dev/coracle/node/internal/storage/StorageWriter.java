@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * of {@link #doWork}, and syncs in between.
  */
 public final class StorageWriter extends NodeAgent {
-    /** An upper bound for the bytes that a log record adds to its entry. */
+    /** An upper bound for the overhead of storing one entry in the log, in bytes. */
     private static final int RECORD_BYTES = 32;
 
     /**

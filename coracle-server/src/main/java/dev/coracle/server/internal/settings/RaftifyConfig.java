@@ -97,8 +97,8 @@ public record RaftifyConfig(
             Stream.concat(SETTINGS.stream(), WITHOUT_EFFECT.stream()).toList();
 
     /**
-     * Reads a file's top-level table. Besides raftify's settings, the file may have a table of command options, which
-     * {@link SettingsFile} reads.
+     * Parses a TOML configuration file and returns its top-level table. Besides raftify's settings, the file may have a
+     * table named after {@code command}. That table holds command-line options, and is read by {@link SettingsFile}.
      */
     static TomlTable top(Path file, String command, List<String> options) throws ConfigException {
         List<String> keys =
@@ -205,7 +205,7 @@ public record RaftifyConfig(
         return table == null ? otherwise : table.duration(key, least, most);
     }
 
-    /** The only table that has a value for {@code key}, or null. */
+    /** Returns the table that has a value for {@code key}, or null if none has. Throws if several tables have one. */
     private static @Nullable TomlTable holder(List<TomlTable> tables, String key) throws ConfigException {
         List<TomlTable> holders =
                 tables.stream().filter(table -> table.has(key)).toList();

@@ -15,7 +15,10 @@ public final class PendingRequests {
         requests = new Semaphore(maxRequests);
     }
 
-    /** Starts a cluster request unless too many are pending, and responds asynchronously when it completes. */
+    /**
+     * Starts a request to the cluster, and passes its result to {@code onDone} asynchronously. If too many requests are
+     * already pending, responds with status 503 instead.
+     */
     public <T> void answer(
             Context context, Supplier<? extends CompletableFuture<? extends T>> request, Consumer<? super T> onDone) {
         if (!requests.tryAcquire()) {

@@ -37,7 +37,7 @@ public final class UnreadParts {
     }
 
     public static void refuseBody(Context context, String hint) {
-        // The length of a chunked body is not known yet.
+        // A chunked body has no Content-Length, so also check for a Transfer-Encoding header.
         if (context.req().getContentLengthLong() > 0 || context.header("Transfer-Encoding") != null) {
             throw unread(context, "body: it", hint);
         }

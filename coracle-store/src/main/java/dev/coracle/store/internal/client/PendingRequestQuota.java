@@ -7,8 +7,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * Limits the number and size of a process's pending requests, so that lease renewals still fit within the cluster's own
- * limits. Thread-safe.
+ * Limits the number and total size of a process's pending requests. The cluster has its own limits on pending requests,
+ * and this quota leaves room within them for the process's lease renewals. Thread-safe.
  */
 final class PendingRequestQuota {
     private static final int MAX_REQUESTS = 4096;
@@ -69,7 +69,10 @@ final class PendingRequestQuota {
         }
     }
 
-    /** One request's share of the quota. It is released only once, even if the releasing step runs again. */
+    /**
+     * The part of the quota that one request has reserved. The {@code taken} flag ensures that it is released only
+     * once, even if the releasing callback is retried.
+     */
     private static final class Room {
         final int sizeBytes;
         final CompletableFuture<StoreResponse> outcome = new CompletableFuture<>();

@@ -158,10 +158,11 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     }
 
     /**
-     * Returns a copy of a future for the application, where the value is a resource that must be released.
+     * Returns a copy of {@code future} to hand to the application. Use this method if the future's value is a resource
+     * that must be released when the application does not receive it.
      *
-     * @param onUndelivered runs if the copy completes without the value, because the future failed or the application
-     *     canceled or completed the copy first; must be idempotent
+     * @param onUndelivered runs if the copy completes without the value. That happens if {@code future} fails, or if
+     *     the application cancels or completes the copy first. Must be idempotent
      */
     public <T> CompletableFuture<T> forApplication(CompletableFuture<T> future, Runnable onUndelivered) {
         StoreResultFuture<T> copy = new StoreResultFuture<>(callbacks());
@@ -188,7 +189,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
             }
             arrange.run();
         } catch (RuntimeException | Error thrown) {
-            // Unless the step has already begun, unregister it and tell the caller that it will not run.
+            // Scheduling failed. If the step has not started, prevent it from starting, unregister it and rethrow. If
+            // it has started anyway, the error can be ignored.
             if (step.maybeBegin()) {
                 forget(step);
                 throw thrown;
@@ -217,7 +219,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
             }
         }
         if (found != null) {
-            // Throw, so that the worker logs the error and a simulation fails.
+            // The failure has been handled above. Throw anyway, so that the worker thread logs it and a simulation test
+            // fails.
             throw new IllegalStateException("a step of the store has failed", found);
         }
     }

@@ -4,13 +4,15 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 
 /**
- * The refusals that a member reports as exceptions instead of replies, and that the sender must recognize. Released
- * versions identify them by the beginning of the message, so that wording must never change.
+ * The message prefixes of the refusals that a member reports by throwing an exception, rather than in a normal
+ * response. The sender of a request recognizes each refusal by its prefix. Released versions do so too, so the prefixes
+ * must never change.
  */
 public enum StoreRefusalPhrase {
     /**
      * The refusal for a request that arrives before the state machine has its cluster ID. Clients of all versions retry
-     * after this refusal, so the leader also uses it to make clients retry a write later.
+     * after this refusal. The leader therefore also uses it in other situations in which a client should retry a write
+     * later.
      */
     STARTING("the store is starting"),
 

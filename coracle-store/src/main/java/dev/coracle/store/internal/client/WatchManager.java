@@ -143,7 +143,10 @@ public final class WatchManager {
             }
         }
 
-        /** Sends a request, and passes its result to {@code next} on a listener thread. */
+        /**
+         * Sends a request, and passes its result to {@code next} on a thread that may run the application's listeners.
+         * {@code again} repeats the request if it has to be retried.
+         */
         private <T> void step(Supplier<CompletableFuture<T>> request, Runnable again, Consumer<T> next) {
             if (over.isDone()) {
                 return;
@@ -198,8 +201,8 @@ public final class WatchManager {
 
         @Override
         public synchronized CompletableFuture<Watch> ended() {
-            // Return the same future as last time unless it is done, because each future that is handed out stays in
-            // memory until the watch ends.
+            // Reuse the previously returned future while it is pending. Each new future stays in memory until the watch
+            // ends, so creating one per call would leak memory.
             if (shown == null || shown.isDone()) {
                 shown = scheduler.forApplication(ended);
             }

@@ -63,7 +63,10 @@ final class LockAcquisition {
      */
     private final boolean isFirstContact;
 
-    /** How long after the start to wait for the cluster's first response, even if the caller's timeout is shorter. */
+    /**
+     * The minimum time to wait for the cluster's first response, measured from the start of this acquisition. It
+     * applies even if the caller's timeout is shorter.
+     */
     private volatile long firstAnswerNanos;
 
     private final LeaseKeeper keeper;
@@ -241,7 +244,8 @@ final class LockAcquisition {
     /** Waits until no other waiter of this process is ahead of the given one in the lock's queue. */
     private void awaitOlderOnes(LockQueueEntry claim, long createRevision) {
         Runnable leave = () -> localQueues.leave(rivals, createRevision);
-        // Register the cleanup before joining, so that an error cannot leave this waiter blocking the local queue.
+        // Register the cleanup before joining the local queue. If an error occurred between the two steps in the
+        // opposite order, this waiter would stay in the queue and block the waiters behind it.
         scheduler.whenDone(claim.lost, leave);
         CompletableFuture<Boolean> oldest = localQueues.join(rivals, createRevision);
         if (claim.lost.isDone()) {
@@ -252,7 +256,7 @@ final class LockAcquisition {
     }
 
     private void awaitTurn(LockQueueEntry claim, long createRevision) {
-        // If the lease is lost, every waiter that uses it is notified and starts over, so there is nothing to do here.
+        // An invalid lease needs no handling here, because each of its waiters is notified separately and starts over.
         if (!isCurrent(claim) || !claim.lease.isValid()) {
             return;
         }
@@ -274,8 +278,9 @@ final class LockAcquisition {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
                     } else if (turn == StoreResponse.Turn.FIRST) {
-                        // For a semaphore, do not wake the other local waiters yet. They can proceed only after this
-                        // first waiter has granted them permits.
+                        // For a semaphore (movesKey() is true), do not wake this process's other waiters yet. The first
+                        // waiter in the queue grants permits to the waiters behind it, so they cannot proceed before it
+                        // has done so.
                         leaveQueue(claim, createRevision, !claim.movesKey());
                     } else if (turn == StoreResponse.Turn.GONE && claim.movesKey()) {
                         leaveQueue(claim, createRevision, true);
@@ -303,8 +308,9 @@ final class LockAcquisition {
     }
 
     /**
-     * Wakes all local waiters that are older than every conflicting key, so that they poll concurrently. If the read
-     * fails, they poll one after another.
+     * Reads the oldest conflicting key in the lock's queue, and wakes all of this process's waiters that are ahead of
+     * that key. Those waiters then poll the cluster concurrently. If the read fails, no waiter is woken here, and they
+     * poll one after another instead.
      */
     private void wakeGroup() {
         scheduler.whenDone(

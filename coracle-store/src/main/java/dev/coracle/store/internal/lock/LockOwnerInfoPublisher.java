@@ -34,8 +34,8 @@ final class LockOwnerInfoPublisher {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The maximum number of keys with acquisition times per write. This is one less than a transaction's limit, to
-     * leave room for the key that stores the process's name.
+     * The maximum number of keys with lock acquisition times that one transaction may write. A transaction can have 128
+     * operations, and one is reserved for the key that stores the process's name.
      */
     private static final int MAX_GROUPS = 127;
 
@@ -65,7 +65,7 @@ final class LockOwnerInfoPublisher {
      */
     private final Map<Long, Set<Long>> written = new TreeMap<>();
 
-    // Used only on the timer thread.
+    // The next two fields are accessed only by the timer thread.
     private CompletableFuture<?> request = CompletableFuture.completedFuture(true);
     private long nextNanos;
 
@@ -131,7 +131,9 @@ final class LockOwnerInfoPublisher {
         erased = true;
     }
 
-    /** Updates the process's keys, with at most one request per second. */
+    /**
+     * Updates the keys that show this process's name and lock acquisition times. Sends at most one request per second.
+     */
     void tick(ProcessLease holder) {
         if (!request.isDone() || scheduler.nanoTime() - nextNanos < 0) {
             return;
@@ -189,7 +191,10 @@ final class LockOwnerInfoPublisher {
         }
     }
 
-    /** Tracks a request as the one in flight. If it fails, a later tick retries. */
+    /**
+     * Records {@code sent} as the request in flight, and runs {@code onSuccess} if it succeeds. If the request fails, a
+     * later call to {@code tick} retries it.
+     */
     private void send(CompletableFuture<StoreResponse> sent, Consumer<StoreResponse> onSuccess) {
         nextNanos = scheduler.nanoTime() + PAUSE_NANOS;
         CompletableFuture<Boolean> done = new CompletableFuture<>();

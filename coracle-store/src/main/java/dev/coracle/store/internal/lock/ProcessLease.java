@@ -10,12 +10,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The holder's view of a lease. It is valid for three quarters of its TTL, counted from when the last confirmed grant
- * or renewal was <em>sent</em>. Every member counts the whole TTL from a later moment, so the cluster cannot expire the
- * lease earlier, even if clock rates differ by a third. Thread-safe.
+ * A lease as seen by the process that holds it. Thread-safe.
+ *
+ * <p>The process regards the lease as valid for three quarters of its TTL. That time starts when the last confirmed
+ * grant or renewal was <em>sent</em>. The members start counting later, and wait for the whole TTL. The cluster
+ * therefore never expires a lease that the process still regards as valid, even if their clock rates differ by a third.
  */
 final class ProcessLease {
-    // The reasons for losing a lease are constants, so that reporting one needs no memory.
+    // The reasons for losing a lease. They are constants so that a loss can be reported even when the heap is full.
     static final String ENDED = "its lease has ended, or the cluster was restored";
     static final String ERROR = "an error in this process has left a key on its lease in doubt";
     private static final String NOT_RENEWED = "its lease was not renewed in time";
@@ -43,7 +45,10 @@ final class ProcessLease {
      */
     private final Set<LockQueueEntry> claims = new LinkedHashSet<>();
 
-    /** The lock holders that use this lease. Each of them is also in {@link #claims}. */
+    /**
+     * The locks that are currently held under this lease, by queue entry. Each of these entries is also in
+     * {@link #claims}.
+     */
     private final Map<LockQueueEntry, Held> holds = new LinkedHashMap<>();
 
     ProcessLease(StoreResponse.OfLease granted, long sentNanos, LockOwnerInfoPublisher presence, Clock clock) {

@@ -82,8 +82,8 @@ public final class HostedStoreConnection implements StoreConnection {
     }
 
     /**
-     * Converts the failure of a stopped replica to a retryable refusal, so that the query is sent again, to another
-     * host.
+     * If a query failed because the local replica has stopped, converts the failure to a retryable refusal. The caller
+     * then retries the query on another host. Other failures are passed on unchanged.
      */
     private CompletableFuture<StoreResponse> repeatIfStopped(Throwable failure) {
         boolean stopped = RaftException.of(failure).kind() == RaftException.Kind.STOPPED;
@@ -91,8 +91,8 @@ public final class HostedStoreConnection implements StoreConnection {
     }
 
     /**
-     * Sends a long poll, to the local replica if it is ready. If that replica stops, watches and waiters retry on their
-     * own.
+     * Sends a long poll to the local replica if that replica is ready, and otherwise through the host's client. If the
+     * local replica stops, this method does not retry, because watches and lock waiters retry their polls themselves.
      */
     @Override
     public CompletableFuture<StoreResponse> poll(Request.Question question, Duration timeout) {

@@ -9,21 +9,25 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Limits the writes that this member's own process has in flight. On a follower, {@link HeapAdmissionGate} does not
- * check these writes, although they use the follower's heap. If the follower becomes the leader while they are waiting,
- * they even enter the log unchecked. Thread-safe.
+ * Limits the pending writes that come from this member's own process. Thread-safe.
+ *
+ * <p>{@link HeapAdmissionGate} does not check these writes while the member is a follower, although they use the
+ * follower's heap. If the follower then becomes the leader, the pending writes even enter the log without that check.
  */
 final class LocalWriteLimiter {
     private final HeapAdmissionGate gate;
 
-    /** The total {@link WriteHeapCostEstimator} of the attempts in flight. */
+    /** The total heap cost of the writes in flight, as estimated by {@link WriteHeapCostEstimator}. */
     private final AtomicLong underWay = new AtomicLong();
 
     LocalWriteLimiter(HeapAdmissionGate gate) {
         this.gate = gate;
     }
 
-    /** Sends one attempt of a write, or refuses it as retryable, as a leader would, if too many are in flight. */
+    /**
+     * Sends one attempt of a write. If too many writes are already in flight, fails instead with the same retryable
+     * refusal that a leader would use.
+     */
     CompletableFuture<StoreResponse> pace(
             Request request, StoreState state, Supplier<CompletableFuture<StoreResponse>> send) {
         long cost = WriteHeapCostEstimator.of(request);

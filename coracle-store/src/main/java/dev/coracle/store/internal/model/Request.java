@@ -38,9 +38,11 @@ public sealed interface Request {
     record Age(List<Aging> leases) implements Command {}
 
     /**
-     * The time that has passed on a member since it applied a lease's last command.
+     * The time that has elapsed for one lease, measured on a member since that member applied the most recent command
+     * for the lease.
      *
-     * @param stamp the log index of that command; the time is ignored if the lease has had a later command
+     * @param stamp the log index of that command. If a newer command has been applied to the lease since, the elapsed
+     *     time is ignored
      */
     record Aging(long id, long stamp, long passedMillis) {}
 
@@ -75,7 +77,10 @@ public sealed interface Request {
     /** Reads the store's size and limits. The reply is a {@link StoreResponse.Status}. */
     record Status() implements Question {}
 
-    /** Waits until a key is the oldest in a lock's queue, or has been deleted. The reply is a {@link StoreResponse.Turn}. */
+    /**
+     * A query that waits until {@code key} is the oldest key in a lock's queue, or until {@code key} has been deleted.
+     * The reply is a {@link StoreResponse.Turn}.
+     */
     record AwaitTurn(Span queue, ByteString key, long createRevision) implements Question {}
 
     /** Waits for events in a key range. The reply is a {@link StoreResponse.Changes}. */

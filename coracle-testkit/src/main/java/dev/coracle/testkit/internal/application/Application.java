@@ -124,8 +124,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Turns a client's action into a request with a unique number. If an application fault is active on the receiving
-     * host ({@code asked}), the request may be marked to throw an exception on every member.
+     * Turns a client's action into a request with a unique number. {@code asked} is the host that receives the request.
+     * If a fault currently makes the application throw on that host, the request may be chosen to throw an exception on
+     * every member.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = nextRequest();
@@ -182,7 +183,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     /** Casts the state machine of a member to {@code Machine}, the class that all members use. */
-    @SuppressWarnings("unchecked") // All members' machines come from newMachine.
+    @SuppressWarnings("unchecked") // The cast is safe: newMachine creates the state machine of every member.
     public Machine machine(StateMachine<Numbered<C>, Numbered<R>> ofMember) {
         return (Machine) ofMember;
     }
@@ -254,8 +255,9 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     }
 
     private Numbered<C> decode(Host host, byte[] bytes) {
-        // The fault APPLICATION_THROWS makes decoding throw. Committed commands are spared, because a member that
-        // cannot decode one must stop, and this fault is not meant to stop members.
+        // Under the fault APPLICATION_THROWS, decoding throws at random, except while a committed command is being
+        // applied. A member that cannot decode a committed command must stop, and this fault is not meant to stop
+        // members.
         SimProcess process = host.process();
         if (process != null && !process.isApplying()) {
             maybeThrow(host);
@@ -334,7 +336,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The member created the Effects for this command type.
+        @SuppressWarnings("unchecked") // The entry's Effects has this machine's command type.
         public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
             EntryInfo inner = entry.withEffects(
                     new WorkloadEffects<>((Effects<Numbered<C>>) entry.effects().orElseThrow()));

@@ -48,8 +48,8 @@ final class Audit implements Reports {
     }
 
     /**
-     * Registers a starting replica, and returns the callback that must receive the replica's journal after each
-     * booking.
+     * Registers a replica that is starting, and returns a callback. After each new booking, the replica must pass its
+     * full list of bookings to that callback.
      */
     synchronized Consumer<List<Booking>> onReplica(World.Replica replica) {
         Life life = ledger.onReplica(replica);
@@ -90,8 +90,8 @@ final class Audit implements Reports {
         Life life = ledger.current().get(group);
         if (last != null && life != null) {
             life.lastEvent = last;
-            // The recovery reported that uncommitted bookings may lose their events and messages, so allow those
-            // losses.
+            // The group was recovered, and the recovery reported that bookings after its commit index may lose their
+            // events and messages. So do not count those losses as violations.
             life.journal.stream()
                     .filter(line -> line.entry().index() > last.committedIndex()
                             && line.entry().index() <= last.id().index()
@@ -223,8 +223,9 @@ final class Audit implements Reports {
     }
 
     /**
-     * Returns the violations found for a deleted group. The group's dropped timers may include timers that were
-     * returning undeliverable messages.
+     * Returns the violations found for a deleted group. The deletion must have reported at least one dropped timer for
+     * each incomplete request, and for each unsent transfer that it did not report as a dropped message. Such transfers
+     * count because a timer may have been returning them as undeliverable.
      */
     private List<String> auditDeletion(Deleted group) {
         List<String> found = new ArrayList<>(statements.audit(group.life));

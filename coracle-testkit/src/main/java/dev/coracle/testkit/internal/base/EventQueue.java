@@ -42,7 +42,10 @@ public final class EventQueue {
     /** The number of events that have run since the simulated time last advanced. */
     private int eventsAtThisTime;
 
-    /** Returns the guard that a thread enters for as long as it lets simulated time pass. */
+    /**
+     * Returns the {@code ThreadGuard} that protects this queue. A thread must stay inside the guard while it advances
+     * the simulated time.
+     */
     public ThreadGuard guard() {
         return guard;
     }

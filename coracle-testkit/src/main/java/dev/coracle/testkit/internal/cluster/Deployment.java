@@ -126,8 +126,8 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
     }
 
     /**
-     * Runs {@code launch} on a thread of the host's new process. If the start fails, checks that the cause is
-     * legitimate.
+     * Starts a member by running {@code launch} on a thread of the host's newly created process. If the start fails,
+     * reports a violation unless the failure is expected in this simulation.
      */
     void launch(int host, Launch launch) {
         SimProcess process = processes.process(host);

@@ -21,8 +21,8 @@ public record Order(Kind kind, int subject, int sequence, int hops, int seed) {
         /** A client command that produces effects and is then refused. All of its effects must be discarded. */
         DOOMED,
         /**
-         * A client command that sends {@code sequence} messages to the next group. The groups then relay them in a
-         * ring.
+         * A client command that sends {@code sequence} messages to the next group. The groups form a ring, and each one
+         * forwards the messages to its successor.
          */
         FLOOD,
         /** A client command that emits one event. */
@@ -52,7 +52,7 @@ public record Order(Kind kind, int subject, int sequence, int hops, int seed) {
         }
     }
 
-    @SuppressWarnings("EnumOrdinal") // No encoded command outlives a run.
+    @SuppressWarnings("EnumOrdinal") // Ordinals are safe here, because encoded commands are never kept beyond one run.
     private byte[] encode() {
         return ByteBuffer.allocate(5 * Integer.BYTES)
                 .putInt(kind.ordinal())

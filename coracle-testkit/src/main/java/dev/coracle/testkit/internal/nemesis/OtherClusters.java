@@ -124,8 +124,8 @@ public final class OtherClusters {
     }
 
     /**
-     * Runs the simulation until all extra clusters have ended. Otherwise a restored member would correctly stop an
-     * extra cluster that runs at the member's former address.
+     * Runs the simulation until all extra clusters have ended. Call this before a restore. A restored member may reuse
+     * its former address, and would then stop an extra cluster that still runs there.
      */
     public void awaitEnd() {
         if (running > 0) {

@@ -7,14 +7,14 @@ public sealed interface Change {
     record Deletion() implements Change {}
 
     /**
-     * The recovery of a group from a surviving replica's log, which is committed up to the index {@code commit}. Later
-     * entries in that log may come from a deposed leader.
+     * An action that recovers a group from the log of a surviving replica. That log is known to be committed up to the
+     * index {@code commit}. Its later entries may come from a deposed leader.
      */
     record Recovery(long commit) implements Change {}
 
     /**
-     * The restore of a group to the state that the group {@code source} has in a backup. {@code isOfAll} is true if all
-     * groups are restored together.
+     * An action that restores a group from a backup. {@code source} names the group in the backup whose state is used.
+     * {@code isOfAll} is true if all groups are restored together.
      */
     record Restore(Backup backup, String source, boolean publishes, boolean isOfAll) implements Change {}
 }

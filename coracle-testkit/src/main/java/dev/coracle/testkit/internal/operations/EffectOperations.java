@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * The operations of the {@code cluster effects} command. The caller must have claimed the affected groups. Each
- * operation returns whether it was performed.
+ * Simulates the operations of the {@code cluster effects} command. The caller must have reserved the affected groups
+ * for its exclusive use. Each operation returns whether it was performed.
  */
 record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business business) {
     boolean release(String group) {
@@ -24,7 +24,10 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
         return true;
     }
 
-    /** Accepts all message gaps. Lists the gaps first, because the response to the accepting call may be lost. */
+    /**
+     * Accepts all gaps (lost messages) between groups. The gaps are listed first, so that the checks learn of them even
+     * if the response to {@code accept-gaps} is lost.
+     */
     boolean acceptGaps() {
         return gapsOf("gaps", HostClient::gaps).isEmpty()
                 || !gapsOf("accept-gaps", HostClient::acceptGaps).isEmpty();
@@ -76,8 +79,8 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
     }
 
     /**
-     * Releases the publishers of groups that report them as held, and returns descriptions of the effects that are
-     * still pending.
+     * Returns descriptions of the events, messages and timers that are still pending in any group. If a group has
+     * suspended publishing after a restore or recovery, this method also lets it resume.
      */
     List<String> pending() {
         List<String> pending = new ArrayList<>();

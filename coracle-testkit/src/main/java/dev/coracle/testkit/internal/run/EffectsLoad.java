@@ -124,7 +124,8 @@ final class EffectsLoad {
                 : shape.groups().get(request.group).member(host);
         boolean inSession = random.nextInt(4) == 0;
         Once key = Once.key("key " + request.order.subject());
-        // The session need not exist, because the idempotency key is used for deduplication instead.
+        // Any session ID will do, because requests with an idempotency key are deduplicated by that key rather than by
+        // their session.
         SessionId session = new SessionId(1, 1);
         Supplier<Proposer<Order, Long>> proposer = () -> {
             if (member != null) {
@@ -157,8 +158,8 @@ final class EffectsLoad {
     }
 
     /**
-     * Makes a random administrative request. The request has no effect unless the cluster has a message gap or was
-     * restored.
+     * Sends a random administrative request about a group's events and messages. The request changes nothing unless
+     * messages between groups were lost or the cluster was restored.
      */
     private void operate(int host, int group, SplittableRandom random) {
         Raft<Order, Long, ?> member =

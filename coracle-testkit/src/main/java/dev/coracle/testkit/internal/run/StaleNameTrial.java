@@ -36,7 +36,10 @@ final class StaleNameTrial {
         network = processes.network();
     }
 
-    /** Does nothing unless the group has a leader and two more members. */
+    /**
+     * Runs the trial. Does nothing unless the cluster is healthy and has a leader and at least two other running
+     * members.
+     */
     void run(Operator operator) {
         int leader = group.leader();
         int[] others = IntStream.range(0, processes.hosts())

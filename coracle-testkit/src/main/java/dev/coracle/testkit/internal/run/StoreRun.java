@@ -315,7 +315,8 @@ public final class StoreRun implements SeedRun {
      * Client processes keep running during the restore, even those that hold locks granted by the lost cluster.
      */
     private void loseCluster() {
-        // Use small revision numbers only in the first restore. After an earlier restore they are refused or unsafe.
+        // Only the run's first restore may use StoreRevisions.SMALL, which keeps revision numbers small. After an
+        // earlier restore, that option is either refused or unsafe.
         boolean small = !restored && seed % 2 == 0;
         restored = true;
         StoreRevisions revisions = small ? StoreRevisions.SMALL : StoreRevisions.LARGE;
@@ -336,8 +337,9 @@ public final class StoreRun implements SeedRun {
                 "the revisions are not small after a restore that was told to keep them so");
         processes.run(ttl);
         if (calendarMillis < beginningMillis + CALENDAR_MARGIN_MILLIS) {
-            // The restored cluster's term may be lower than the old cluster's term. Remote clients that know the old
-            // term would then refuse the restored cluster, so kill them. New clients are started below.
+            // The restored cluster's first term comes from the wall clock, which has advanced so little that this term
+            // may be lower than the old cluster's. Remote clients that know the old term would refuse the restored
+            // cluster, so kill those clients. New clients are started below.
             storeProcesses.connected().forEach(storeProcesses::kill);
         }
         beginningMillis = Math.max(beginningMillis, calendarMillis);

@@ -75,7 +75,7 @@ final class TightHosts implements AutoCloseable {
             builder.segmentBytes(8 << 10).heartbeatTicks(3);
             machines.put(host, new LinkedHashMap<>());
             processes.process(host).setHeap(HEAP);
-            // Replicas may take 80 % of a heap.
+            // Replicas may use only 80% of a heap, so make the heap 5/4 of the capacity intended for them.
             processes.process(host).setLiveHeap((roomOf(host).heap() << 10) / 4 * 5, () -> used(host) << 10);
         });
         for (Load load : loads) {
@@ -144,7 +144,8 @@ final class TightHosts implements AutoCloseable {
     }
 
     private void onStart(int host, Load load, Ballast machine) {
-        // Check only replicas that arrive on a running host. Those that start with the host were placed earlier.
+        // Check only replicas that are moved to a host while it is running. A replica that starts together with its
+        // host was placed there earlier.
         boolean arrives = cluster.host(host) != null;
         Room room = roomOf(host);
         if (arrives && (load.size() > room.heap() + 1 || load.size() > room.disk() + DISK_SLACK)) {
@@ -177,8 +178,8 @@ final class TightHosts implements AutoCloseable {
     }
 
     /**
-     * Polls until a condition holds, or throws a violation after the recovery time limit. The condition may itself
-     * advance the simulated time.
+     * Runs the simulation until {@code condition} is true. If that takes longer than the recovery time limit, throws a
+     * violation with the message {@code otherwise}. Evaluating the condition may itself advance the simulated time.
      */
     void until(String otherwise, BooleanSupplier condition) {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);

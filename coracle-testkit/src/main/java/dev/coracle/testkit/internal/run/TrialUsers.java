@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * The client processes that use the store during a trial, and their tasks. Their request timeout is so long that no
- * task can pass the trial by timing out and retrying.
+ * Manages the client processes that use the store during a test scenario (a trial), and the tasks that those clients
+ * run. The clients have a very long request timeout. A request that hangs therefore fails the trial, instead of being
+ * hidden by a timeout and a retry.
  */
 final class TrialUsers {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);

@@ -6,12 +6,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Checks the holds that several clients may have at once: those of read-write locks and of semaphores. */
+/** Checks the guarantees of read-write locks and semaphores, which several clients may hold at the same time. */
 final class SharedHolds {
     private final UserContext context;
     private final Holds holds;
 
-    /** For each read-write lock or semaphore, the highest fencing token of all holds so far. */
+    /** The highest fencing token granted so far, for each read-write lock or semaphore. */
     private final Map<String, Long> highest = new HashMap<>();
 
     /** For each read-write lock, the highest token of all writers so far. */
@@ -35,8 +35,8 @@ final class SharedHolds {
                 context.violated(Invariant.WRITERS_ARE_ALONE, held + " and " + other + " are both valid");
             }
         }
-        // While this hold is valid, no later conflicting hold can have been granted, so its token must exceed all
-        // conflicting tokens.
+        // As long as this acquisition is valid, no conflicting acquisition can have been granted after it. Its fencing
+        // token must therefore exceed the tokens of all conflicting acquisitions so far.
         long rivals = (writes(held) ? highest : highestOfWriters).getOrDefault(held.lock(), 0L);
         checkToken(held, holds.isExclusive(held) && held.isValid() ? Math.max(rivals, held.floor()) : held.floor());
         if (writes(held)) {

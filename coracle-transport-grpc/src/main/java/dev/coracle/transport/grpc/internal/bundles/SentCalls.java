@@ -32,7 +32,10 @@ final class SentCalls {
 
     private final Consumer<SentCalls> onEnd;
 
-    /** Creates an empty frame. {@code onEnd} runs once, when all of its requests have completed. */
+    /**
+     * Creates the tracker for a frame that has no requests yet. {@code onEnd} runs once, after all of the frame's
+     * requests have completed.
+     */
     SentCalls(long firstNumber, boolean isBundle, long sentNanos, int capacity, Consumer<SentCalls> onEnd) {
         this.firstNumber = firstNumber;
         this.isBundle = isBundle;
@@ -41,7 +44,10 @@ final class SentCalls {
         this.onEnd = onEnd;
     }
 
-    /** Takes as many requests from a queue as fit, and marks them as sent. Drops those that have ended. Called once. */
+    /**
+     * Moves as many requests from {@code queue} into this frame as fit, and marks them as sent. Requests that have
+     * already completed are discarded. Call this method only once.
+     */
     List<CallRequest> fill(CallQueue queue, int maxBytes) {
         List<CallRequest> requests = new ArrayList<>(calls.length);
         open.addAndGet(calls.length);

@@ -24,7 +24,10 @@ final class Window {
      */
     static final int BUNDLES = 2;
 
-    /** A bundle without a reply leaves the window after this time, so that slow requests do not hold up the others. */
+    /**
+     * How long a bundle (a batch of requests) may go without a response before it stops counting toward the send
+     * window. This keeps slow requests from delaying later ones.
+     */
     static final long OVERDUE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
@@ -33,10 +36,13 @@ final class Window {
      */
     private static final int MAX_OVERDUE_GROUPS = 4096;
 
-    /** The bundles without a response, oldest first. */
+    /** The bundles (batches of requests) that have been sent but have not received any response, oldest first. */
     private final ArrayDeque<SentCalls> bundles = new ArrayDeque<>();
 
-    /** The cluster IDs of the Raft groups that did not respond to a bundle in time, and have not responded since. */
+    /**
+     * The Raft groups that did not respond to a batch of requests in time, and have not responded since. Each group is
+     * identified by its cluster ID.
+     */
     private final Set<Long> overdue = new HashSet<>();
 
     /** The number of requests in the window, which is the sum of {@link SentCalls#counted} over all its bundles. */
@@ -71,11 +77,10 @@ final class Window {
     }
 
     /**
-     * Returns the maximum time until the queued requests may be sent, or 0 if they may be sent now.
+     * Returns how long the queued requests must wait at most before they are sent, or 0 if they may be sent now.
      *
-     * <p>Even if the window is full, the queued requests may be sent once there are at least half as many of them as
-     * there are requests in the window. The reason is that the leader may be waiting for these requests to complete its
-     * own batch.
+     * <p>A full window normally makes requests wait. They are sent anyway once their number reaches half the number of
+     * requests in the window, because the leader may be delaying its next batch of log entries until they arrive.
      *
      * @param manyGroups whether the remote node is a multi-group host
      */

@@ -146,8 +146,8 @@ public final class CallClient {
     }
 
     /**
-     * Makes a {@link #call} for one of a host's groups, unless the group has used up its share of the limit on pending
-     * requests.
+     * Runs {@code call}, which makes a {@link #call} on behalf of one Raft group on a host. Fails as overloaded instead
+     * if that group has used up its share of the limit on pending requests.
      */
     public CompletableFuture<byte[]> withinShare(
             RequestShare share, String address, Supplier<CompletableFuture<byte[]>> call) {
@@ -168,7 +168,10 @@ public final class CallClient {
         return future;
     }
 
-    /** Counts a request as pending and returns null, or returns the reason for refusing it. */
+    /**
+     * Checks a new request against the limits on request size and pending requests. If the request is allowed, counts
+     * it as pending and returns null. Otherwise returns the exception with which it must fail.
+     */
     private @Nullable CallException admit(String address, int bytes) {
         if (bytes > maxRequestBytes) {
             return new CallException(

@@ -172,7 +172,7 @@ final class UnaryCalls {
             CallException failure = status.isOk() ? null : failure(status, trailers);
             SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
             if (status.getCode() == Status.Code.UNAVAILABLE || (failure != null && failure.isOtherCluster())) {
-                // The next call resolves the host name again.
+                // Discard the channel, so that the next call resolves the host name again.
                 dialer.discard(address, channel);
             } else if (trailers.containsKey(RequestDispatcher.FRAMES) && remote != null) {
                 threads.control.execute(() -> onFramesOffered.accept(address, remote));

@@ -63,7 +63,7 @@ final class AcceptedSocket {
         }
     }
 
-    /** Closes a socket that no running channel owns. */
+    /** Closes the underlying socket directly. Use this only if no running Netty channel owns the socket. */
     void close() {
         try {
             raw.close();

@@ -38,9 +38,9 @@ public final class Libraries {
             return;
         }
         Throwable failure = check(serving);
-        // A LinkageError in the server reaches the client as an ordinary failure. So if the libraries' versions are
-        // mixed, blame them for any failure. Otherwise ignore such a failure, because the application's interceptors
-        // may have rejected the test call.
+        // Throw if the test call failed with a LinkageError. A LinkageError on the server side reaches the client as an
+        // ordinary failure, so also throw for any failure if the libraries' versions do not match. Ignore all remaining
+        // failures, because the application's interceptors may simply have rejected the test call.
         if (failure != null
                 && (linkageErrorIn(failure) != null || LibraryVersions.find().isMixed())) {
             throw explain(failure);
@@ -67,8 +67,9 @@ public final class Libraries {
             threads.execute(() -> {
                 try {
                     registerBalancer();
-                    // Initialize this Netty class on this thread. The class keeps a stack trace from its
-                    // initialization, which on an application thread could leak a class loader.
+                    // Force ImmediateEventExecutor to initialize on this dedicated thread. The class keeps a stack
+                    // trace from its initialization. A stack trace from an application thread could leak the
+                    // application's class loader.
                     Objects.requireNonNull(ImmediateEventExecutor.INSTANCE);
                     if (LibraryVersions.find().areOurs()) {
                         outcome.complete(null);

@@ -36,7 +36,7 @@ public final class HostCheck extends ChannelInboundHandlerAdapter {
         pipeline.addFirst(new ChannelInboundHandlerAdapter() {
             @Override
             public void channelActive(ChannelHandlerContext context) {
-                // gRPC adds its TLS handler now.
+                // Pass the event on first, because gRPC adds its TLS handler to the pipeline in response to it.
                 context.fireChannelActive();
                 ChannelHandlerContext tls = pipeline.context(SslHandler.class);
                 if (tls != null && CertificateHosts.takeOver(((SslHandler) tls.handler()).engine())) {
@@ -68,7 +68,8 @@ public final class HostCheck extends ChannelInboundHandlerAdapter {
             try {
                 CertificateHosts.verify(((SslHandler) tls.handler()).engine().getSession(), host);
             } catch (SSLHandshakeException e) {
-                // Close the socket directly, because the TLS handler would first send its buffered data.
+                // Close the socket without going through the TLS handler. That handler would first send its buffered
+                // data to the unverified server.
                 var unused = tls.close();
                 context.fireExceptionCaught(e);
                 return;

@@ -101,7 +101,10 @@ public record CallPart(
                 release);
     }
 
-    /** Returns an upper bound for this part's encoded size. Not valid for a part that carries a bundle. */
+    /**
+     * Returns an upper bound for this part's encoded size. The bound does not hold if the part carries a bundle (a
+     * batch of requests).
+     */
     public long maxBytes() {
         return OVERHEAD_BYTES + payload.length + (long) MAX_CHARACTER_BYTES * text.length();
     }
@@ -147,8 +150,8 @@ public record CallPart(
                     case 3 -> refused = in.bool("CallPart.refused");
                     case 4 -> text = in.string("CallPart.text");
                     case 5 -> {
-                        // In a response, the code BUNDLE has the same value as gRPC's CANCELLED. That is not ambiguous,
-                        // because a CANCELLED response has no payload.
+                        // BUNDLE has the same numeric value as gRPC's status CANCELLED. A CANCELLED response has no
+                        // payload, so a payload with this code is always a bundle.
                         if (code == BUNDLE) {
                             bundle = in.message(Bundle.CODEC, "CallPart.payload");
                         } else {

@@ -23,7 +23,10 @@ public final class GrpcMethods {
     /** The name of the service between Coracle nodes. */
     public static final String PEER_SERVICE = "coracle.Peer";
 
-    /** Sends a {@link Handshake} and then batches; returns a stream of {@link HandshakeReply} messages. */
+    /**
+     * The streaming method that carries Raft messages. The caller sends a {@link Handshake} and then batches of
+     * messages. The receiver responds with a stream of {@link HandshakeReply} messages.
+     */
     public static final Method MESSAGES = new Method(PEER_SERVICE, "Messages", MethodType.BIDI_STREAMING);
 
     /**
@@ -31,7 +34,9 @@ public final class GrpcMethods {
      */
     public static final Method SNAPSHOT = new Method(PEER_SERVICE, "Snapshot", MethodType.BIDI_STREAMING);
 
-    /** Sends a {@link CallRequest}; returns the bytes of the reply. */
+    /**
+     * The unary method for single requests. The caller sends a {@link CallRequest}, and receives the encoded response.
+     */
     public static final Method CALL = new Method(PEER_SERVICE, "Call", MethodType.UNARY);
 
     private GrpcMethods() {}
@@ -76,7 +81,8 @@ public final class GrpcMethods {
         public byte[] parse(InputStream stream) {
             try {
                 if (!(stream instanceof KnownLength)) {
-                    // A third-party client compressed the message. gRPC ends the stream at the size limit.
+                    // The length is unknown because a third-party client compressed the message. Reading to the end is
+                    // still safe, because gRPC enforces the maximum message size on the stream.
                     return stream.readAllBytes();
                 }
                 byte[] bytes = new byte[stream.available()];
@@ -89,7 +95,10 @@ public final class GrpcMethods {
         }
     }
 
-    /** Presents a payload as the stream that gRPC expects. gRPC drains it; the read methods are a fallback. */
+    /**
+     * Adapts a payload to the {@code InputStream} that gRPC expects. gRPC normally calls {@code drainTo}, which needs
+     * no intermediate array. The {@code read} methods are only a fallback.
+     */
     private static final class PayloadStream extends InputStream implements Drainable, KnownLength {
         private static final int BUFFER_BYTES = 4096;
 
@@ -106,7 +115,8 @@ public final class GrpcMethods {
             Check.that(rest == null && !drained, "a payload is written only once");
             drained = true;
             int size = payload.size();
-            // Fields larger than the buffer, such as an entry's data, bypass it.
+            // A small buffer is enough, because CodedOutputStream writes larger fields, such as an entry's data,
+            // directly to the target.
             CodedOutputStream out = CodedOutputStream.newInstance(target, Math.max(1, Math.min(size, BUFFER_BYTES)));
             payload.writeTo(out);
             out.flush();

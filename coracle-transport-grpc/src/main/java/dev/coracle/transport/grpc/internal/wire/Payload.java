@@ -17,7 +17,7 @@ public interface Payload {
     /** Writes exactly {@link #size} bytes. */
     void writeTo(CodedOutputStream out) throws IOException;
 
-    /** The bytes, which must not be modified. */
+    /** Returns this payload's bytes. The caller must not modify the array. */
     default byte[] toByteArray() {
         byte[] bytes = new byte[size()];
         try {
@@ -28,15 +28,21 @@ public interface Payload {
         }
     }
 
-    /** Called by a frame connection that has written the bytes to its socket, or has discarded them. */
+    /**
+     * Called when the payload is no longer needed, because its bytes have been written to the socket or discarded. Only
+     * connections that use Coracle's own framed protocol call this method.
+     */
     default void release() {}
 
-    /** A value, encoded with its codec. */
+    /** Returns a payload that encodes {@code value} with {@code codec}. */
     static <T> Payload of(Codec<T> codec, T value) {
         return of(codec, value, () -> {});
     }
 
-    /** An encoded value with an action for {@link #release}. */
+    /**
+     * Returns a payload that encodes {@code value} with {@code codec}, and runs the given action when {@link #release}
+     * is called.
+     */
     static <T> Payload of(Codec<T> codec, T value, Runnable release) {
         Measured<T> measured = codec.measure(value);
         return new Payload() {
