@@ -160,7 +160,8 @@ final class DiskBenchCommand implements Callable<Integer> {
     private Member join(String what, Path directory, Member first) throws IOException, InterruptedException {
         long begin = System.nanoTime();
         Member member = new Member(directory, first.megabytes, first.address);
-        // The directory appears with the first bytes of the transfer.
+        // Wait for the snapshot transfer to begin. The member creates its checkpoints directory when the first bytes
+        // arrive.
         while (member.process.isAlive() && !Files.exists(directory.resolve(CHECKPOINTS))) {
             Thread.sleep(5);
         }

@@ -82,8 +82,9 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Writes or measures a value that is nested in another message. This codec's own {@link Presence} decides whether
-     * default values are written, even if the outer message uses a different one.
+     * Writes a value as a nested message, or only computes its size if {@code outer} is measuring. This codec's
+     * {@link Presence} setting decides whether fields with default values are written. The outer message's setting does
+     * not apply.
      */
     final void writeWithin(T value, ProtobufWriter outer) throws IOException {
         if (outer.follows(presence)) {

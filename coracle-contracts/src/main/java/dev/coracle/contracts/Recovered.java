@@ -40,8 +40,8 @@ public record Recovered(HardState hardState, SnapshotMetadata snapshot, List<Ent
     }
 
     /**
-     * Reads the entries that a store has retained up to its snapshot, and checks them against the store's reported
-     * terms and the snapshot.
+     * Returns the entries that the store still keeps although the snapshot covers them. Also checks that these entries
+     * agree with the snapshot and with the terms that the store reports.
      */
     static List<Entry> retained(LogStore store, long group, LogStore.Recovered found) throws StorageException {
         List<EntryId> offered = store.retainedTerms(group);

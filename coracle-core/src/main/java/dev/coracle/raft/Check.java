@@ -32,7 +32,10 @@ public final class Check {
             this.leadersLoss = leadersLoss;
         }
 
-        /** Returns true if the leader's log has lost the entries, and false if this server's log has. */
+        /**
+         * Returns true if the committed entries are missing from the leader's log, and false if they are missing from
+         * this server's log.
+         */
         public boolean isLeadersLoss() {
             return leadersLoss;
         }

@@ -42,23 +42,26 @@ import org.jspecify.annotations.Nullable;
 public final class SimDisk {
     /** The kinds of disk operation into which a fault can be injected. */
     public enum Operation {
-        /** {@link Disk#createDirectories}, reported once for each directory that it creates. */
+        /**
+         * The creation of one directory. A call of {@link Disk#createDirectories} counts as one such operation for each
+         * directory that it creates.
+         */
         CREATE_DIRECTORY,
-        /** {@link Disk#open}. */
+        /** Opening or creating a file with {@link Disk#open}. */
         OPEN,
-        /** {@link Disk#rename}. */
+        /** Renaming a file or directory with {@link Disk#rename}. */
         RENAME,
-        /** {@link Disk#delete}. */
+        /** Deleting a file or directory with {@link Disk#delete}. */
         DELETE,
-        /** {@link Disk#syncDirectory}. */
+        /** Syncing a directory with {@link Disk#syncDirectory}. */
         SYNC_DIRECTORY,
-        /** {@link DiskFile#read}. */
+        /** Reading from a file with {@link DiskFile#read}. */
         READ,
-        /** {@link DiskFile#write}. */
+        /** Writing to a file with {@link DiskFile#write}. */
         WRITE,
-        /** {@link DiskFile#sync}. */
+        /** Syncing a file with {@link DiskFile#sync}. */
         SYNC,
-        /** {@link DiskFile#truncate}. */
+        /** Changing a file's size with {@link DiskFile#truncate}. */
         TRUNCATE,
         /** {@link Disk#link}, reported with the path of the new link. */
         LINK
@@ -434,7 +437,8 @@ public final class SimDisk {
                 names.remove(removed, node);
             }
             if (added != null) {
-                // Remove the node's other names too, including one from an earlier change that the crash lost.
+                // A file has at most one name in a directory, so remove any other name. An old name can remain if a
+                // crash lost the earlier rename that removed it.
                 names.values().removeIf(node::equals);
                 names.put(added, node);
             }

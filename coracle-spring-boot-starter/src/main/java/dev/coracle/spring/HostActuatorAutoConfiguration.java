@@ -68,7 +68,8 @@ class HostActuatorAutoConfiguration {
                 ObjectProvider<StorePage> store,
                 Environment environment) {
             StorePage ofStore = store.getIfAvailable();
-            // If the host runs the store, use the store's page, which is the host's page plus the locks.
+            // If the host runs the store, serve the store's status page instead of the host's. It shows the same
+            // information, and also the locks.
             boolean showsLocks = ofStore != null && host.groups().containsKey(Store.GROUP);
             return new StatusEndpoint(
                     showsLocks ? null : new StatusPage(host, HostObserver.of(observer)), ofStore, environment);

@@ -6,10 +6,11 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
 /**
- * Describes which components the starter has created. Members, hosts and stores that the application defines as its own
- * beans are not included.
+ * Describes which components the Spring Boot starter has created. Members, hosts and stores that the application
+ * defines as its own beans are not included.
  *
- * @param machine whether the application's state machine bean runs, either in a standalone member or on the host
+ * @param machine whether the starter runs the application's state machine bean, either in a standalone member or as a
+ *     group of a host
  */
 record StartedParts(boolean member, boolean host, boolean machine, boolean client, boolean store) {
     static StartedParts of(ConfigurableListableBeanFactory beans) {

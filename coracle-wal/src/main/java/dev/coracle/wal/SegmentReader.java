@@ -68,8 +68,8 @@ final class SegmentReader {
     private long next;
     private String damage = "";
 
-    // The current record. Its data is in the read buffer "window". A data length of -1 means that the record has no
-    // data.
+    // The following fields describe the current record. Its data is in the read buffer, "window", starting at dataAt.
+    // If the record has no data, dataLength is -1.
     private long offset;
     private long end;
     private long type;
@@ -111,7 +111,8 @@ final class SegmentReader {
             return Outcome.DAMAGE;
         }
         if (type == RecordType.CHECKSUM.number()) {
-            // A checksum record states the checksum of the earlier data, and does not change it.
+            // A checksum record only stores the running checksum of the preceding data, so do not add it to the running
+            // checksum.
             next = end;
             return Outcome.RECORD;
         }
@@ -218,7 +219,8 @@ final class SegmentReader {
         long position = from;
         while (to - position > HEAD_BYTES) {
             load(position, HEAD_BYTES);
-            // Few offsets look like a record header, so this loop dominates the cost of the search.
+            // Skip ahead to the next offset that looks like a record header. Such offsets are rare, so the search
+            // spends most of its time in the inner loop below.
             int first = (int) (position - windowStart);
             int last = (int) Math.min(windowLength, to - windowStart) - HEAD_BYTES;
             int at = first;
@@ -324,7 +326,8 @@ final class SegmentReader {
         dataLength = -1;
         int start = cursor.at;
         if (window[start] == TYPE_TAG && window[start + 1] >= 0 && window[start + 2] == CHECKSUM_TAG) {
-            // Fast path for the usual encoding. Every record has at least these three bytes.
+            // Fast path for the usual encoding, which begins with the type tag, a one-byte type and the checksum tag.
+            // Reading these three bytes needs no bounds check, because no record is shorter.
             type = window[start + 1];
             cursor.at += 3;
             checksum = (int) cursor.varint();

@@ -46,8 +46,9 @@ public final class WalContents implements Closeable {
     private final WalLocation location;
 
     /**
-     * The recorded position of the log's last sync, and its segment files. The files stay open, so that the log can be
-     * read again even if a running node deletes them.
+     * The position up to which the log was last synced, or null if none is recorded. The next field, {@code segments},
+     * holds the log's segment files. They stay open, so that the log can be read again even if a running node deletes
+     * them.
      */
     private final @Nullable SyncedMark mark;
 
@@ -75,8 +76,8 @@ public final class WalContents implements Closeable {
     private @Nullable String damage;
 
     /**
-     * The log as it was before a leader's snapshot that is not yet committed, or null. It is restored if that snapshot
-     * is never committed.
+     * The state of the log before a snapshot from the leader replaced it, or null if no such snapshot is waiting to be
+     * committed. If the snapshot is never committed, the log reverts to this state.
      */
     private @Nullable Interrupted interrupted;
 

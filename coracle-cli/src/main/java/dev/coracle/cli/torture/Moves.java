@@ -44,7 +44,7 @@ final class Moves {
                 moveAny();
             }
         } catch (InterruptedException stopped) {
-            // The run is over.
+            // stop() has interrupted this thread, so request no more moves.
         }
     }
 
@@ -61,7 +61,7 @@ final class Moves {
                 begun.incrementAndGet();
             }
         } catch (ExecutionException refused) {
-            // Moves are expected to fail while faults are injected.
+            // Ignore the failure. A request may fail while the test injects faults.
         }
     }
 
@@ -77,7 +77,10 @@ final class Moves {
         thread.interrupt();
     }
 
-    /** Stops the moves, waits for the placement to settle, and compares the replicas of each group. */
+    /**
+     * Stops requesting replica moves, and waits until no move is in progress or planned. Then checks that the replicas
+     * are spread evenly over the hosts, and that the replicas of each group have the same state.
+     */
     List<Check> end() throws IOException, ShellException, InterruptedException {
         stop();
         thread.join();
@@ -102,7 +105,10 @@ final class Moves {
         return List.of(Check.of("the moved replicas are even and equal", begun.get(), "moves on request", problems));
     }
 
-    /** Compares the replicas of each group that has {@link #REPLICAS} of them. */
+    /**
+     * Checks that each group with a fixed replica count has {@link #REPLICAS} replicas, all with the same state.
+     * Returns a description of each problem found.
+     */
     static List<String> differences(HostClient hosts) throws InterruptedException {
         List<String> problems = new ArrayList<>();
         try {

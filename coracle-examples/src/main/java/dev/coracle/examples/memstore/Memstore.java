@@ -11,10 +11,14 @@ import java.util.function.Consumer;
  */
 @Deprecated
 public final class Memstore extends MemstoreCommand {
-    /** Creates the command; see {@link MemstoreCommand#MemstoreCommand()}. */
+    /** Creates the {@code memstore} command for a program that cannot change its log levels at runtime. */
     public Memstore() {}
 
-    /** Creates the command; see {@link MemstoreCommand#MemstoreCommand(Consumer)}. */
+    /**
+     * Creates the {@code memstore} command for a program that can change its log levels at runtime.
+     *
+     * @param logLevels sets the log levels, as for {@link MemstoreCommand#MemstoreCommand(Consumer)}
+     */
     public Memstore(Consumer<String> logLevels) {
         super(logLevels);
     }

@@ -10,7 +10,11 @@ import java.util.function.Consumer;
  */
 @Deprecated
 public final class StoreCommand extends dev.coracle.server.StoreCommand {
-    /** Creates the command; see {@link dev.coracle.server.StoreCommand#StoreCommand(Consumer)}. */
+    /**
+     * Creates the {@code store} command.
+     *
+     * @param logLevels sets the log levels from a string in the format of {@code CORACLE_LOG}
+     */
     public StoreCommand(Consumer<String> logLevels) {
         super(logLevels);
     }

@@ -65,8 +65,9 @@ final class BackupPartTracker implements AutoCloseable {
     private final Map<Source, Integer> failures = new HashMap<>();
 
     /**
-     * Failures that have not been checked against the catalogue yet. Each fails the backup, unless the catalogue shows
-     * that its replica was moved, replaced or deleted.
+     * The errors from replicas that have not been checked against the catalogue (the cluster's list of groups) yet. An
+     * error is harmless if the catalogue shows that the replica was moved, replaced or deleted. Any other error fails
+     * the backup.
      */
     private final Map<Source, IOException> unexplained = new LinkedHashMap<>();
 
@@ -88,8 +89,9 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Discards the open snapshots of replicas that are no longer in the catalogue. Rethrows any earlier failure of a
-     * replica that the catalogue does not show as moved, replaced or deleted.
+     * Updates this tracker from a newer catalogue (the cluster's list of groups). Discards the open snapshots of
+     * replicas that the catalogue no longer lists. If a replica has failed earlier, rethrows that error, unless the
+     * replica was moved, replaced or deleted.
      */
     void follow(CatalogueState catalogue) throws IOException {
         requireExplained(catalogue);
@@ -149,8 +151,8 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Fetches each group's current backup barrier number. Returns false if the open snapshot of any group has become
-     * unavailable. See {@link ConsistentBackupRequest.Step#PROBE}.
+     * Fetches each group's backup mark, the number of the latest consistent backup that the group has reached. Returns
+     * false if the open snapshot of any group has become unavailable. See {@link ConsistentBackupRequest.Step#PROBE}.
      */
     boolean maybeProbe(long deleted) {
         return maybeUpdate(
@@ -163,9 +165,10 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Advances each group to the given backup barrier, and records the last log entry before the barrier as the end of
-     * that group's backup. A group that has never used effects only confirms that this is still true. Returns false if
-     * the open snapshot of any group has become unavailable.
+     * Determines the log entry at which each group's backup ends. To do so, raises each group's backup mark (the number
+     * of its latest consistent backup) to {@code mark}. The backup ends at the last entry before that change. A group
+     * that has never used effects (events, messages or timers) needs no mark, and only confirms that it still has not
+     * used any. Returns false if the open snapshot of any group has become unavailable.
      */
     boolean maybeMark(long mark) {
         Update ending = (part, in) ->
@@ -280,8 +283,8 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Sends a step to the given hosts and waits for them. Failures are ignored, because everything that a host holds
-     * for a backup expires automatically.
+     * Asks the given hosts to perform one step of the backup, and waits for their responses. Failures are ignored,
+     * because a host eventually releases its resources for a backup on its own.
      */
     void tell(Collection<Long> receivers, ConsistentBackupRequest.Step step) {
         for (CompletableFuture<byte[]> reply :

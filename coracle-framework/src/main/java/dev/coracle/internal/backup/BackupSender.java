@@ -67,7 +67,10 @@ public final class BackupSender implements AutoCloseable {
         this.worker = worker;
     }
 
-    /** Handles a request, which carries a session number or {@link #BEGIN}. */
+    /**
+     * Handles a client's request to start a backup or to fetch its next chunk. The request carries {@link #BEGIN} to
+     * start a backup, and otherwise the number of the download session.
+     */
     public void handle(ByteReader in, Responder responder) throws MalformedException {
         handle(backups, in, responder);
     }

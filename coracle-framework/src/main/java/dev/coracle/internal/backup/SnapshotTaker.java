@@ -78,8 +78,8 @@ public final class SnapshotTaker {
 
             @Override
             public void failed(Failure failure) {
-                // A failure before the read's deadline, for example from overload, does not show that the cluster has
-                // no leader, so report it.
+                // Fall back to a snapshot without a leader only if the read has timed out. An earlier failure, such as
+                // an overload, does not suggest that the cluster has no leader, so pass it to the caller.
                 if (failure.kind() == Failure.Kind.STOPPED || route.nanoTime() - readDeadlineNanos < 0) {
                     reply.failed(failure);
                 } else {
@@ -124,7 +124,8 @@ public final class SnapshotTaker {
                         Duration.ofNanos(leaderTimeoutNanos / 2))
                 .handle((list, error) -> error == null
                         ? list.leader() == member.id()
-                        // Older versions and raftify refuse this call, which still shows that they are running.
+                        // Older versions and raftify nodes refuse to list the members. A refusal still shows that the
+                        // presumed leader is running.
                         : presumedLeader
                                 && RpcCalls.leaderFailure(error, member.id()).certainty()
                                         == Failure.Certainty.NOT_DONE);

@@ -69,7 +69,7 @@ public final class CatalogueGroupMap extends AbstractMap<String, CatalogueGroupR
     /**
      * Returns the sorted names of the groups that were added, changed or deleted since an earlier version of this map.
      */
-    @SuppressWarnings("ReferenceEquality") // A bucket that both maps share is unchanged.
+    @SuppressWarnings("ReferenceEquality") // If both maps share a bucket object, its groups are unchanged.
     public Set<String> changedSince(CatalogueGroupMap earlier) {
         Set<String> names = new TreeSet<>();
         for (int i = 0; i < BUCKETS; i++) {

@@ -10,7 +10,8 @@ import java.util.TreeMap;
 /**
  * The hosts on which a group should run. The group's replicas on all other hosts are to be removed.
  *
- * @param hosts the host IDs in ascending order, including the assignment's leader and its move target, if any
+ * @param hosts the host IDs in ascending order. They include the host that should lead the group, and the target host
+ *     of any replica move in progress
  */
 public record GroupHostLayout(List<Long> hosts, ReplicaAssignment assignment) {
     public GroupHostLayout {

@@ -19,8 +19,8 @@ public record ImmutableGroupProperties(String type, String kind, boolean onDisk)
     }
 
     /**
-     * Returns how the declared traits conflict with these, worded to follow the group's name in an error message.
-     * Returns null if there is no conflict.
+     * Compares this existing group's properties with those that the application declares. Returns null if they match.
+     * Otherwise returns a description of the difference, to be placed after the group's name in an error message.
      */
     public @Nullable String conflict(ImmutableGroupProperties declared) {
         if (!type.equals(declared.type)) {
@@ -36,8 +36,8 @@ public record ImmutableGroupProperties(String type, String kind, boolean onDisk)
     }
 
     /**
-     * Returns advice to append to a {@link #conflict} message if the group can be migrated to the declared traits, and
-     * otherwise an empty string.
+     * Returns instructions for migrating the group to the properties that the application declares, to be appended to a
+     * {@link #conflict} message. Returns an empty string if no migration is possible.
      */
     String adviceFor(ImmutableGroupProperties declared) {
         return !onDisk && declared.onDisk && type.equals(declared.type)

@@ -56,8 +56,8 @@ public final class StateMachineWorkingDirectory {
     private boolean claimed;
 
     /**
-     * Whether the checkpoints are on a different volume, so that the state machine cannot hard-link its files into
-     * them.
+     * Whether the checkpoints directory is on a different volume than this working directory. If so, the state machine
+     * cannot create a checkpoint there by hard-linking its files.
      */
     private boolean apart;
 
@@ -105,7 +105,10 @@ public final class StateMachineWorkingDirectory {
         tree.deleteContents();
     }
 
-    /** Checks that the directory may be emptied, empties it, and chooses the path that the state machine will use. */
+    /**
+     * Empties the working directory, and chooses the path that the state machine will use. Throws instead if the
+     * directory may contain files that the state machine did not create.
+     */
     private void claim() throws IOException, StorageException {
         disk.createDirectories(root);
         requireOwnPlace();
@@ -160,7 +163,8 @@ public final class StateMachineWorkingDirectory {
     }
 
     /**
-     * Copies a checkpoint from its staging directory to the checkpoints' volume. Called on the snapshot writer thread.
+     * Copies a checkpoint from its temporary (staging) directory to {@code target}, which is on the volume where
+     * checkpoints are kept. Called on the snapshot writer thread.
      */
     void copyStage(DirectoryTree stage, Map<String, Disk.Attributes> files, DirectoryTree target) throws IOException {
         disk.createDirectories(target.root());
@@ -191,8 +195,9 @@ public final class StateMachineWorkingDirectory {
     }
 
     /**
-     * Fills the working directory from a checkpoint. A file is hard-linked if the state machine declares that it never
-     * changes, and had originally hard-linked it into the checkpoint. All other files are copied.
+     * Fills the working directory from a checkpoint. A file is hard-linked only if two conditions hold:
+     * {@code neverChanges} accepts its name, and the file was hard-linked rather than copied when the checkpoint was
+     * made. All other files are copied.
      */
     void fill(Checkpoint checkpoint, Predicate<String> neverChanges) throws IOException, StorageException {
         tree.createDirectories(checkpoint.list());

@@ -95,7 +95,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
                     search();
                 });
             } catch (OutOfMemoryError e) {
-                // Reset the flag, so that the next retry of a parked request asks for a search again.
+                // The search could not be scheduled. Reset the flag, so that the next retry of a waiting request
+                // schedules it again.
                 searchRequested.set(false);
             }
         }
@@ -111,8 +112,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
         lastSearchNanos = now;
         Found found = current;
         if (found != null) {
-            // Make the next search ask this member last, because a leader that is partitioned from the others still
-            // reports itself as the leader.
+            // Make this search ask the previously found member last. If that member is a leader that has been cut off
+            // from the others, it would still report itself as the leader.
             suspects.remove(found.peer.address);
             suspects.add(found.peer.address);
             suspects.retainAll(cluster.addresses());

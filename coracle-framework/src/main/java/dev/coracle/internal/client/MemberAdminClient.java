@@ -238,9 +238,9 @@ public final class MemberAdminClient {
                                 ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
                                 : CompletableFuture.failedFuture(error))
                         .thenCompose(found -> {
-                            // Require the receiver to have the member's ID only if the cluster lists that ID at this
-                            // address. Otherwise the application has probably built the Member from an address alone,
-                            // and means whichever member listens there.
+                            // Make the receiver check its member ID only if the cluster lists the given ID at the given
+                            // address. If the cluster does not, the application probably knew only the address and made
+                            // up the ID. The request is then meant for whichever member listens at that address.
                             boolean listed = found.list().members().stream()
                                     .anyMatch(other -> other.id() == member.id()
                                             && other.address().equals(address));
@@ -265,8 +265,9 @@ public final class MemberAdminClient {
     }
 
     /**
-     * Takes further snapshots on a member of an older version if necessary, so that its snapshot covers the highest
-     * commit index that any member reports.
+     * Ensures that a member's snapshot covers the highest commit index that any member reports, by requesting further
+     * snapshots if necessary. This is needed for a member of an older version, which takes a snapshot without first
+     * catching up with the leader.
      */
     private CompletableFuture<SnapshotReply> coverCommitted(
             MembersReply found, long id, String address, SnapshotReply first) {
@@ -311,8 +312,9 @@ public final class MemberAdminClient {
                                     order,
                                     timeout.toNanos(),
                                     address -> cluster.ask(address)
-                                            // Probe the member's state machine first. If it is already stuck, this
-                                            // operation must not be blamed for that later.
+                                            // Check that the member's state machine responds before starting the
+                                            // operation. Otherwise a state machine that was already stuck would later
+                                            // seem to have been hung by this operation.
                                             .thenCompose(member -> probeStateMachine(member)
                                                     .thenCompose(responds -> requireUnharmed(asked))
                                                     .thenCompose(unharmed -> {

@@ -101,7 +101,10 @@ public final class CommandSender<C, R extends @Nullable Object> {
                                 reply)::begin);
     }
 
-    /** Encodes and validates a command, then sends its task to the leader. */
+    /**
+     * Encodes and validates a command, wraps it in the request that {@code task} creates, and sends that request to the
+     * leader.
+     */
     private <T extends @Nullable Object> CompletableFuture<T> send(
             C command, Duration timeout, BiFunction<byte[], CommandAppendPreconditions, LeaderTask<T>> task) {
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);

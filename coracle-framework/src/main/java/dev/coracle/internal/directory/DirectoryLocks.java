@@ -45,7 +45,8 @@ final class DirectoryLocks {
      *     locked, because it may belong to the user
      */
     void lockParts(boolean onDisk) throws StartException, StorageException {
-        // Snapshots and checkpoints may share a directory.
+        // Remember the locked directories, so that none is locked twice. The snapshot and checkpoint paths may lead to
+        // the same directory.
         Set<Object> locked = new HashSet<>();
         for (String name : onDisk
                 ? List.of(DataSubdirectories.SNAPSHOTS, CheckpointDirectories.NAME, StateMachineWorkingDirectory.NAME)

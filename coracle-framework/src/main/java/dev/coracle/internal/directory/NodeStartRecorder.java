@@ -59,8 +59,9 @@ final class NodeStartRecorder {
             starts = starts.withAdmitted();
             starts.write(disk, path);
         } catch (IOException e) {
-            // Only log the failure. The record matters only if so many unconfirmed starts follow that this start is
-            // evicted from the history.
+            // Only log the failure. The write merely records that another member has accepted this start of the node.
+            // That fact is rarely needed: only if so many unaccepted starts follow that this start would drop out of
+            // the history.
             LOG.debug("{} cannot be written", path.resolve(NodeStartHistory.NAME), e);
         }
     }

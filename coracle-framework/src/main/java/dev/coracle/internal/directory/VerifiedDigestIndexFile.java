@@ -33,8 +33,8 @@ public record VerifiedDigestIndexFile(Disk disk, Path directory, long owner) imp
     private static final int CHECKSUM_OFFSET = BYTES - Integer.BYTES;
 
     /**
-     * Returns the {@code effects-agreed} file of a hosted replica. The owner number is 0, because no other replica ever
-     * uses the same directory.
+     * Returns the {@code effects-agreed} file of a replica on a host. Its {@code owner}, which tells apart members that
+     * use the same directory, is always 0, because a replica's directory is never reused.
      */
     public static VerifiedDigestIndexFile ofReplica(Disk disk, Path directory) {
         return new VerifiedDigestIndexFile(disk, directory, 0);

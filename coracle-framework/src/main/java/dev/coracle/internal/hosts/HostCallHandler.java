@@ -79,8 +79,8 @@ final class HostCallHandler {
     private void locate(List<String> names, Responder responder) {
         List<GroupLocations.Location> found = find(names);
         RaftNode node = root.get();
-        // Respond without a linearizable read only if all groups were found and none was created at run time. Such a
-        // group may since have been deleted and recreated.
+        // Respond from the local catalogue if it has all the groups, and none of them was created at run time. A group
+        // that was created at run time may have been deleted and recreated, so it needs a linearizable read.
         if (node == null
                 || (found.size() == names.size()
                         && found.stream().noneMatch(each -> each.row().created()))) {
@@ -96,8 +96,9 @@ final class HostCallHandler {
     }
 
     private GroupLocations confirmed(List<String> names) {
-        // Check for groups that are not yet in the catalogue before the lookup. In the other order, a group that is
-        // added between the two steps would be reported as nonexistent.
+        // First check whether a requested group is still waiting to be added to the catalogue, and only then look the
+        // groups up. In the opposite order, a group that is added between the two steps would be reported as
+        // nonexistent.
         boolean complete = names.stream().noneMatch(this::awaitsRecord);
         return new GroupLocations(find(names), complete);
     }

@@ -112,8 +112,8 @@ public final class RunningHost {
             started = true;
             return host;
         } catch (StartException e) {
-            // If the start failed because a declaration contradicts the catalogue, throw that original exception
-            // instead of the root group's wrapper.
+            // If a declared group conflicts with the catalogue, the root group fails to start and wraps the exception
+            // that explains the conflict. Throw the unwrapped exception.
             throw e.getCause() instanceof StartException contradiction ? contradiction : e;
         } finally {
             if (host == null) {
@@ -295,7 +295,10 @@ public final class RunningHost {
                         placement.catalogue()));
     }
 
-    /** Returns whether a declared group is waiting to be created until more hosts have its type. */
+    /**
+     * Returns whether a declared group has not been created yet because too few other hosts have registered its group
+     * type.
+     */
     public boolean awaitsOtherHosts(ReplicaSlot slot) {
         return slot.row() == null && placement.declarers().othersLack(slot.type());
     }

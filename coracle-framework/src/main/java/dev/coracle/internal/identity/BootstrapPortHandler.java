@@ -44,8 +44,9 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
     private final Set<String> strangers = new HashSet<>();
 
     /**
-     * The number of times that this process has confirmed its empty directory in the first initial member's final check
-     * before bootstrapping. After each confirmation, that member may bootstrap a cluster that includes this process.
+     * The number of times that this process has promised that its data directory is empty. The first initial member
+     * asks for such a promise as its final check before it bootstraps a cluster. After each promise, a new cluster may
+     * therefore include this process.
      */
     private long promises;
 
@@ -80,9 +81,9 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
     }
 
     /**
-     * Stops telling other processes that this data directory is empty and available for a new cluster, and returns
-     * true. Does nothing and returns false if {@link #promises} differs from the expected value, because another
-     * process may then have included this one in a new cluster.
+     * Stops offering this empty data directory for a new cluster, and returns true. If {@link #promises} differs from
+     * {@code expectedPromises}, does nothing and returns false. A difference means that the directory was offered again
+     * in the meantime, so another process may have included this process in a new cluster.
      */
     synchronized boolean decide(long expectedPromises) {
         decided = promises == expectedPromises;

@@ -25,13 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that this member has bootstrapped a second cluster by mistake, which happens when an initial member restarts
+ * Detects that this member has bootstrapped a second cluster by mistake. This happens when an initial member restarts
  * with an emptied data directory. The member is stopped when the original cluster contacts it. The stop is recorded in
  * the data directory, so that a restart does not bring the second cluster back.
  *
- * <p>An unrelated cluster may also contact this member if an address has been reused. The member therefore stops only
- * if the caller's details fit the original cluster, and otherwise logs a warning. A deliberately new cluster with the
- * name and address of an older one is stopped too, unless the operator sets {@code RaftBuilder.ignoreCluster}.
+ * <p>An unrelated cluster may also contact this member, if an address has been reused. The member therefore stops only
+ * if the caller's handshake suggests that the caller belongs to the original cluster. Otherwise the member only logs a
+ * warning.
+ *
+ * <p>An operator may deliberately create a new cluster with the name and address of an older one. Its member is stopped
+ * too, unless the operator sets {@code RaftBuilder.ignoreCluster}.
  */
 public final class DuplicateClusterDetector {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -56,10 +59,10 @@ public final class DuplicateClusterDetector {
     private boolean callDeferred;
 
     /**
-     * Creates the check for one member.
+     * Creates the detector for one member.
      *
-     * @param alwaysAlone tells whether the cluster has never had another member; valid only once {@code replayed}
-     *     returns true
+     * @param alwaysAlone tells whether this member has always been the only member of its cluster. The result is valid
+     *     only after the log has been replayed, which {@code replayed} reports
      */
     public DuplicateClusterDetector(
             MemberConfiguration<?, ?, ?> settings,
@@ -159,9 +162,9 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Returns whether a caller from another cluster may have intended to reach this member, as it was before its data
-     * was lost. This is possible even if the caller expects a different member ID, because the member may have had that
-     * ID after a restore or after rejoining.
+     * Returns whether this member may have belonged to the caller's cluster before the member lost its data. This is
+     * possible even if the caller expects a different member ID. The member may have had that other ID after a restore
+     * or after rejoining the cluster.
      */
     private boolean mayMeanThisMember(Handshake caller, ClusterIdentityFile file) {
         return caller.receiver() == file.id()

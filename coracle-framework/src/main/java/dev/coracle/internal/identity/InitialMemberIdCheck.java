@@ -45,7 +45,10 @@ public final class InitialMemberIdCheck {
     private final List<Member> others;
     private final int needed;
 
-    /** The members that have confirmed this node's identity. Modified by the worker thread and read by any thread. */
+    /**
+     * The members that have confirmed that this node's member ID belongs to its data directory. Modified by the worker
+     * thread and read by any thread.
+     */
     private final Set<Long> agreed = ConcurrentHashMap.newKeySet();
 
     private final CompletableFuture<VoidResult> confirmed = new CompletableFuture<>();

@@ -46,7 +46,7 @@ public interface GroupAddressBook {
         return seconds == 0 ? "" : " (silent for " + seconds + " s)";
     }
 
-    /** Removes all suffixes produced by {@link #silence} from a message. */
+    /** Removes suffixes such as " (silent for 5 s)", which {@link #silence} produces, from an error or warning text. */
     static String withoutSilence(String text) {
         return text.replaceAll(" \\(silent for \\d+ s\\)", "");
     }

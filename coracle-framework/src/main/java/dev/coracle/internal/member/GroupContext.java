@@ -66,7 +66,10 @@ public interface GroupContext {
     /** Returns the version check for the nodes that this member adds while it is the leader. */
     NewMemberCompatibilityCheck newcomers();
 
-    /** Returns warnings that suggest that the cluster has been bootstrapped twice. */
+    /**
+     * Returns the warnings about calls from other clusters that mistake this member for one of their own. Such calls
+     * suggest that the cluster has been bootstrapped twice.
+     */
     List<String> identityWarnings();
 
     List<String> certificateWarnings();

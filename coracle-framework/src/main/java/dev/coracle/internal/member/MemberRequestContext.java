@@ -11,7 +11,10 @@ import dev.coracle.internal.request.RequestSubmitterContext;
 import dev.coracle.internal.status.ActivityCounters;
 import org.jspecify.annotations.Nullable;
 
-/** Connects the tracking of application requests to a member's route, callbacks and failure counters. */
+/**
+ * Gives the code that tracks an application's requests access to a member: its route to the leader, its callback
+ * dispatcher and its failure counters.
+ */
 record MemberRequestContext(
         LeaderRequestRouter route,
         CallbackDispatcher callbacks,

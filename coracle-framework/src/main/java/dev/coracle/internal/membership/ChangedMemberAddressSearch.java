@@ -98,8 +98,9 @@ public final class ChangedMemberAddressSearch {
                                 if (member != null
                                         && !contacts.isReachableElsewhere(id, address)
                                         && silent.remove(id)) {
-                                    // Use the address right away, because a leader may need this member to commit the
-                                    // change. Then ask the leader to record it.
+                                    // Use the new address immediately, and then ask the leader to record it in the log.
+                                    // Waiting for the log entry would not work, because the leader may need this very
+                                    // member in order to commit the entry.
                                     contacts.learnFromMember(id, address);
                                     AnnounceAddressTask task =
                                             new AnnounceAddressTask(id, address, member.incarnation());

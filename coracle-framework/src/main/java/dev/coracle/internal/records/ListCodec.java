@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link Codec#list}. */
+/** A codec for lists, which encodes each element with a given codec. Created by {@link Codec#list}. */
 public final class ListCodec<T extends @Nullable Object>
         implements Codec.Plain<List<T>>, Codec.LenientForResults<List<T>> {
     private final Codec<T> element;

@@ -39,7 +39,7 @@ abstract class TypeEncoding {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The value came from a record accessor of this type.
+        @SuppressWarnings("unchecked") // The cast is safe: the value was read from a record component of type T.
         void write(@Nullable Object value, ValueWriter out) {
             writer.accept(out, (T) value);
         }
@@ -100,7 +100,10 @@ abstract class TypeEncoding {
             this.reader = reader;
         }
 
-        /** Returns the encoding of a type with a fixed layout, whose size prefix is always 0. */
+        /**
+         * Returns the encoding of a type whose reader needs no size to find the end of a value. The size prefix is
+         * still written, but is always 0.
+         */
         static <T> Sized<T> fixed(BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
             return new Sized<>(
                     (out, value) -> {
@@ -114,7 +117,7 @@ abstract class TypeEncoding {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The value came from a record accessor of this type.
+        @SuppressWarnings("unchecked") // The cast is safe: the value was read from a record component of type T.
         void writeValue(Object value, ValueWriter out) {
             writer.accept(out, (T) value);
         }

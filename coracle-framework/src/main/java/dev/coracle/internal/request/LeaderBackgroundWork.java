@@ -7,8 +7,8 @@ package dev.coracle.internal.request;
  */
 public interface LeaderBackgroundWork {
     /**
-     * Stops starting new work, and calls {@code onHeld} whenever no work is in progress. If the state machine hangs,
-     * {@code onHeld} is never called.
+     * Pauses the background work: no new work is started. Calls {@code onHeld} once the work in progress has finished,
+     * and may call it again during the pause. If the state machine hangs, {@code onHeld} is never called.
      */
     void hold(Runnable onHeld);
 

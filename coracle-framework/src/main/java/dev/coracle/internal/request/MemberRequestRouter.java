@@ -82,7 +82,8 @@ public final class MemberRequestRouter extends LeaderRequestRouter {
         long leader = local.node().view().leader();
         attempt.onLeader(leader);
         if (leader == node.id() || leader == RawNode.NONE) {
-            // Without a leader, the node holds the request until one is elected.
+            // Perform the task locally. If no leader is known, the local Raft node keeps the request waiting until one
+            // is elected.
             attempt.task().perform(local, attempt.tryDeadlineNanos(), attempt);
         } else {
             forward(attempt, local, leader, leftNanos);

@@ -93,8 +93,8 @@ public final class RelayedRequest<T extends @Nullable Object> {
         } else if (order.size() == 1) {
             send(order.get(0));
         } else {
-            // Pick the first address whose probe completes. A failed probe is acceptable too, because the request will
-            // then also fail quickly at that address, and move on to the next.
+            // Send the request to the first address whose probe completes, even if the probe fails. The request will
+            // then fail just as quickly at that address, and the next address is tried.
             var unused = StaggeredFailoverCaller.first(
                             worker,
                             order,

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt of a request: a single call to one member. The call's timeout is all of the request's remaining time, and
- * {@link UnansweredCallPolicy} decides whether to abandon the call earlier. A shorter timeout is not used because a
- * busy leader reports an expired timeout as an overload, which is not retried.
+ * {@link UnansweredCallPolicy} decides whether to abandon the call earlier. A shorter timeout would make requests fail
+ * needlessly: when the timeout expires, a busy leader responds that it is overloaded, and that error is not retried.
  */
 final class InFlightCall extends PendingCalls.Call {
     /**
@@ -43,7 +43,7 @@ final class InFlightCall extends PendingCalls.Call {
     private final TargetMember target;
     private final long sentNanos;
 
-    /** How long the peer may be unresponsive before this attempt times out. */
+    /** How long the called member may be unresponsive before this attempt times out, in nanoseconds. */
     private final long tryNanos;
 
     /** The future of the network call, or null until the request has been handed to the transport. */
@@ -86,7 +86,8 @@ final class InFlightCall extends PendingCalls.Call {
         }
         LeaderTask<?> task = attempt.task();
         long leftNanos = attempt.deadlineNanos() - sentNanos;
-        // If forwarding is disabled, a former leader of any version responds with NOT_LEADER immediately.
+        // Allow the receiver to forward the request only if it was chosen as a relay. A receiver that was chosen as the
+        // leader, but no longer is, then responds with NOT_LEADER immediately. All versions behave this way.
         boolean relays = destination.relays();
         attempt.onLeader(destination.leader());
         CompletableFuture<byte[]> call = target.equals(peer.root())
@@ -135,8 +136,9 @@ final class InFlightCall extends PendingCalls.Call {
             }
             destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
         } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
-            // The follower could not reach the leader, so the leader may have failed because of this request. Blame the
-            // leader that the follower names, which may be newer than the one known here.
+            // The follower that forwarded the request got no response from the leader, so the request may have crashed
+            // the leader. Suspect the leader that the follower's response names, because the follower may know a newer
+            // leader than this client does.
             onFailure(failure, Suspect.leader(destination.leaderOf(failure.leader())));
             return;
         } else {

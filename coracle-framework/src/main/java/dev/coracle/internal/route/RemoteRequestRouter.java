@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RemoteRequestRouter extends LeaderRequestRouter {
     /**
-     * One group's share of a client's limit on concurrent calls. The underlying budget counts bytes, so each call is
-     * charged a fixed number of units.
+     * One group's share of a client's limit on concurrent calls. The limit is implemented with a budget of bytes, so
+     * each call counts as {@code CALL_UNITS} bytes.
      */
     public record Limit(ByteBudget.Share calls, String group) {
         public static final int CALL_UNITS = 1024;
@@ -45,9 +45,9 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
     private final LeaderLocator locator;
 
     /**
-     * Creates a route for one group.
+     * Creates the router for one group's requests.
      *
-     * @param parked the requests that await a retry; the locator wakes them when it learns of a leader
+     * @param parked the requests that are waiting for a retry. {@code locator} wakes them when it learns of a leader
      */
     public RemoteRequestRouter(
             RequestSenderContext sender,
@@ -101,8 +101,9 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
         }
         long clusterId = destination.target().peer.clusterId;
         if (attempt.hasUnknownOutcome() && unknownIn.getOrDefault(attempt, clusterId) != clusterId) {
-            // Do not retry, because the restored cluster cannot tell whether the old one applied an earlier attempt.
-            // The caller sees an unknown outcome.
+            // The cluster was restored from a backup after an earlier attempt ended with an unknown outcome. Do not
+            // retry, because the restored cluster cannot tell whether the old cluster applied that attempt. The caller
+            // sees an unknown outcome.
             attempt.failed(ReplyCallbacks.refused(
                     "the cluster that may have applied the request was replaced by a restored one"));
         } else if (limit.calls.tryTake(Limit.CALL_UNITS)) {

@@ -76,7 +76,7 @@ public enum CallKind {
     /** Returns the members and the leader as a {@link MemberList}. */
     MEMBERS(21, Role.CLIENT, Purpose.OPERATION),
 
-    /** Returns the receiver's {@code MemberReport}. */
+    /** Returns the receiver's status as a {@code MemberReport}. */
     STATUS(22, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Takes a snapshot on the receiver and returns its index. */
@@ -94,8 +94,9 @@ public enum CallKind {
     DIGEST(40, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Tests whether the receiver's state machine can capture its state and start to serialize it, before a verification
-     * makes all members do so. If the call is refused, no application code has run.
+     * Tests whether the receiver's state machine can capture its state and start to serialize it. This test precedes a
+     * verification, in which all members do so in order to compare their states. If the call is refused, no application
+     * code has run.
      */
     TRY_PIN(41, Role.ADMINISTRATOR, Purpose.OPERATION),
 
@@ -161,15 +162,19 @@ public enum CallKind {
     TIME(83, Role.MEMBER, Purpose.OPERATION),
 
     /**
-     * Waits until the receiver has applied a given log index. The response is the index since which the receiver's
-     * effects (events, messages and timers) have matched the digests in the log. See {@code DigestMismatchPoller}.
+     * Waits until the receiver has applied a given log index. The response is the log index from which the receiver's
+     * effects (events, messages and timers) are known to equal the leader's. The receiver knows this from the digests
+     * that the leader writes to the log. See {@code DigestMismatchPoller}.
      */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 
-    /** Returns a host's {@code HostPlacementInfo}. */
+    /**
+     * Returns the information that is needed to place replicas on the receiving host, such as its zone and capacity, as
+     * a {@code HostPlacementInfo}.
+     */
     HOST_PROFILE(90, Role.MEMBER, Purpose.OPERATION),
 
-    /** Returns a {@code PlacementStatus}. */
+    /** Returns which hosts run each group, and which replicas are being moved, as a {@code PlacementStatus}. */
     PLACEMENT(91, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Starts moving a replica from one host to another. The response is empty. */
@@ -206,8 +211,9 @@ public enum CallKind {
     INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Reports the messages between groups that are missing from their sequence, for example after a restore, or accepts
-     * their loss. The response is a {@code GapReport}.
+     * Reports gaps in the messages between groups, or tells the groups to continue despite the gaps. A gap means that
+     * sender and recipient disagree about the last message delivered, for example after a restore. The response is a
+     * {@code GapReport}.
      */
     GAPS(111, Role.ADMINISTRATOR, Purpose.OPERATION),
 
@@ -250,9 +256,12 @@ public enum CallKind {
         COMMAND,
         /** A call that uses the replicated state but carries no application command. */
         STATE_ACCESS,
-        /** A call that frees replicated state early, such as a session that would otherwise expire. */
+        /** A call that frees replicated state before it expires, for example by closing a client session. */
         CLEANUP,
-        /** A call that waits for, or establishes, a precondition of the application's next request. */
+        /**
+         * A call that prepares for the application's next request, for example by waiting for a log index or by raising
+         * the cluster's required version.
+         */
         PRECONDITION
     }
 

@@ -61,7 +61,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
 
     private boolean sparse;
 
-    // The follower's state.
+    // The fields from here through leaderApplied are used while this member is a follower.
     private boolean claimUnanswered;
     private @Nullable Claim pendingClaim;
     private @Nullable Point report;
@@ -78,8 +78,8 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private final Map<Long, Integer> omitted = new HashMap<>();
 
     /**
-     * The hashes that this member has recently sent as leader. They are kept because a follower's report may arrive
-     * after the chain has dropped them.
+     * The hashes that this member has recently sent as leader. A follower responds with its own hash at the same index.
+     * By then, this member's hash chain may have dropped that index, so a copy is kept here.
      */
     private final ArrayDeque<Point> sentClaims = new ArrayDeque<>();
 
@@ -155,7 +155,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
             int version = in.int8("version");
             int type = in.int8("type");
             if (version != VERSION || (type != CLAIM && type != REPORT)) {
-                return; // Skip notes of an unknown version or type. Newer versions rely on that.
+                return; // Ignore unknown heartbeat data, so that newer releases can add new kinds.
             }
             Point point = Point.read(in);
             if (type == CLAIM) {
@@ -230,7 +230,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private void stopIfDiverged(long leader, long confirmed) {
         Mismatch found = mismatch;
         if (found == null || found.leader != leader) {
-            return; // This leader's majority says nothing about a mismatch with an earlier leader.
+            return; // A majority for this leader cannot settle a hash mismatch with an earlier leader.
         }
         boolean outvoted = confirmed >= found.leaderPoint.index();
         if (outvoted || found.heartbeats > MAX_MISMATCH_HEARTBEATS) {

@@ -31,8 +31,8 @@ public interface LogFormat {
     byte[] wrap(byte[] command);
 
     /**
-     * Returns the codec to use for commands that go through {@link #wrap} and {@link #decode}. The codec may skip
-     * defensive copies if those methods already copy the bytes.
+     * Returns the codec for application commands in this log format: either {@code commands}, or a variant that makes
+     * no defensive copies. The variant is safe if {@link #wrap} and {@link #decode} already copy the bytes.
      */
     default <C> Codec<C> commandCodec(Codec<C> commands) {
         return commands;

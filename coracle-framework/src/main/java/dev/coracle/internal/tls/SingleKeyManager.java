@@ -8,8 +8,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
- * A key manager that always presents one certificate, whatever the peer asks for. gRPC has a similar class, but that
- * class differs between gRPC versions.
+ * A key manager that always presents the same certificate, whatever the peer asks for. gRPC's equivalent class is not
+ * used because it differs between gRPC versions.
  */
 final class SingleKeyManager extends X509ExtendedKeyManager {
     private static final String ALIAS = "default";

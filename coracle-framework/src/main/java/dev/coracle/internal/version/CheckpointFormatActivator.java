@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the cluster require {@link CompatibilityVersion#CHECKPOINTS} as soon as all members have disk-based state machines. */
+/**
+ * Raises the cluster's required version to {@link CompatibilityVersion#CHECKPOINTS} as soon as all members have
+ * disk-based state machines. That version allows checkpoints, which are snapshots made of files.
+ */
 public final class CheckpointFormatActivator {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages the lowest version that may run in this member's data directory, which is called the floor. Raising the floor
- * prevents a rollback to older versions. Before a leader adds a node to the cluster, it raises that node's floor to its
- * own. Therefore, once all current members have a certain floor, all future members will have it too.
+ * prevents a rollback to older versions. Before a leader adds a node to the cluster, it raises the new node's floor to
+ * the leader's floor. Therefore, once all current members have a certain floor, all future members will have it too.
  */
 public final class DirectoryMinimumVersion implements NewMemberCompatibilityCheck {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -118,11 +118,13 @@ public final class DirectoryMinimumVersion implements NewMemberCompatibilityChec
 
     /**
      * Writes a new minimum version to the data directory. Returns an empty string on success. Otherwise returns the
-     * reason why this member cannot guarantee that minimum yet.
+     * reason why the new minimum cannot be relied on yet, for example because this member is adding a node that may not
+     * know it.
      */
     private String write(CompatibilityVersion floor) {
         if (directory.member().state() == ClusterIdentityFile.State.NEW) {
-            // Until the first start has finished, another directory may still take this member's ID.
+            // A minimum version in this directory would guarantee nothing yet. Until the first start has finished, a
+            // process with a different data directory may still take this member's ID.
             return "has not finished its first start";
         }
         try {

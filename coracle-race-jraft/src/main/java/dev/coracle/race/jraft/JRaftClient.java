@@ -28,7 +28,8 @@ public final class JRaftClient implements Target {
         CommandSerializer.register();
         peers = JRaftNode.peers(site);
         RaftRpcFactory factory = RpcFactoryHelper.rpcFactory();
-        // As in a node's process: the answers that arrive together are not handed to another thread first.
+        // Configure the client as a node's process does, so that responses that arrive together are not first handed to
+        // another thread.
         factory.ensurePipeline();
         client = factory.createRpcClient();
         client.init(options);

@@ -54,13 +54,14 @@ final class EffectsRace implements AutoCloseable {
     }
 
     /**
-     * One of the two loads that are compared.
+     * One of the two workloads that a benchmark compares.
      *
-     * @param awaitsArrival whether a request counts as complete only when its message or timer has been applied
+     * @param awaitsArrival whether a request counts as complete only after the message or timer that it produced has
+     *     been applied
      */
     private record Load(Request request, boolean awaitsArrival) {}
 
-    /** The rates of two loads, and the ratio of the second to the first. */
+    /** The measured throughput of two workloads, and the ratio of {@code other} to {@code base}. */
     record Comparison(Spread base, Spread other, Spread ratio) {}
 
     private final Path directory;

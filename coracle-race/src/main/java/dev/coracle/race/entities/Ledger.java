@@ -29,7 +29,10 @@ final class Ledger {
         inFlight.forEach(CompletableFuture::join);
     }
 
-    /** Returns a load of one-cent deposits, each to a random one of the first {@code accounts} accounts. */
+    /**
+     * Returns a workload that repeatedly deposits one cent. Each deposit goes to an account that is chosen at random
+     * from the first {@code accounts} accounts.
+     */
     Side deposits(int accounts, int inFlight, Function<String, CompletableFuture<Long>> deposit) {
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         Meter meter = new Meter(() -> deposit.apply(balances.choose(accounts)).whenComplete((balance, thrown) -> {

@@ -54,13 +54,14 @@ final class PlacedHost implements StorageObserver {
         /** The heap usage in bytes after a garbage collection. */
         HEAP,
         /**
-         * The total size of the state machines that survive a garbage collection, including those of removed replicas.
+         * The total size of all state machines that are still in memory after a garbage collection. This includes the
+         * state machines of removed replicas, if they have leaked.
          */
         STATES,
         /** The bytes that the log has synced. */
         WRITTEN,
         PROCESSOR_NANOS,
-        /** The number of replicas that have received any state. */
+        /** The number of replicas on this host whose state machine has become non-empty. */
         STARTED_REPLICAS
     }
 

@@ -19,8 +19,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * Measures a load like that of a web service: few requests in flight, spread over the shards, sent from any host, and
- * starting soon after a deployment.
+ * A benchmark that imitates the traffic of a web service. Few requests are in flight, they are spread over the shards,
+ * and any host may send them. The traffic begins soon after the hosts have started, as after a deployment.
  */
 record ServiceRace(Trials trials, Duration warmUp, Duration turn, int turns) {
     private static final int SHARDS = 64;

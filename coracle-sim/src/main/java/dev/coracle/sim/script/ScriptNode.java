@@ -56,18 +56,25 @@ final class ScriptNode {
     /** The asynchronous entry fetches that the storage has not completed yet. */
     private List<EntryFetch> fetches = new ArrayList<>();
 
-    /** True while pending fetches are being completed, so that the storage returns entries immediately. */
+    /**
+     * True while the deferred reads of log entries are being completed. During that time, the storage returns entries
+     * immediately instead of deferring the read again.
+     */
     private boolean answersFetches;
 
-    /** Whether the entries to be applied have been fetched; the next Ready reads them. */
+    /**
+     * Whether the deferred read of committed entries has completed. If so, the storage returns those entries when the
+     * Raft core builds its next Ready.
+     */
     private boolean hasFetchedToApply;
 
     /** The state after the entry that was applied last: the snapshot that this node sends. */
     private Snapshot newest;
 
     /**
-     * The state machine's applied position and current configuration, from which a restart resumes. A received snapshot
-     * updates this field but not {@link #newest}, because etcd's test runner keeps the state from before the snapshot.
+     * The last applied index and term, and the current configuration. A restart resumes from these values. A snapshot
+     * from the leader updates this field but not {@link #newest}. This imitates etcd's test runner, which keeps its old
+     * state when it receives a snapshot.
      */
     private SnapshotMetadata applied;
 
@@ -250,7 +257,8 @@ final class ScriptNode {
     }
 
     /**
-     * A view of the in-memory log whose snapshot is always the state machine's newest state, regardless of compaction.
+     * A storage that reads entries from the in-memory log. As its snapshot, it always returns the state machine's
+     * newest state, rather than the state at which the log was compacted.
      */
     private final class NewestSnapshotStorage implements Storage {
         @Override

@@ -153,7 +153,7 @@ final class GroupLog {
         return true;
     }
 
-    /** Forgets a received snapshot that is not committed, and tells whether there was one. */
+    /** Discards the uncommitted snapshot from the leader, if there is one. Returns true if a snapshot was discarded. */
     synchronized boolean abandonReceived(long round) {
         if (received == null) {
             return false;
@@ -163,11 +163,14 @@ final class GroupLog {
         return true;
     }
 
-    /** Discards the entries up to the given index, and returns true if some entry files may now be deletable. */
+    /**
+     * Discards the log entries up to the given index. Returns true if some of the group's files on disk may now contain
+     * only discarded entries, and so can be deleted.
+     */
     synchronized boolean release(long round, long index) {
         if (index <= chain.baseIndex()) {
-            // The entries are already gone, possibly because a leader's snapshot replaced the log. Their files may
-            // still need deleting.
+            // The log no longer contains these entries, possibly because a snapshot from the leader replaced it. The
+            // files that held the entries may still have to be deleted.
             boolean isNew = index > releasedIndex;
             releasedIndex = Math.max(releasedIndex, index);
             return isNew;
@@ -243,13 +246,15 @@ final class GroupLog {
         return taken;
     }
 
-    /** Returns a copy of the group as it is now. */
+    /** Returns a copy of the current state of this group's log. */
     synchronized GroupImage copy() {
         return new GroupImage(
                 key, state, List.copyOf(snapshots), chain.copy(), received == null ? null : received.copy());
     }
 
-    /** Frees the memory of entries that housekeeping has written to files. */
+    /**
+     * Records that background compaction has written entries to the given files, and drops those entries from memory.
+     */
     synchronized void adopt(List<EntryFile> written) {
         if (!isDropped()) {
             chain.adopt(written);
@@ -270,8 +275,8 @@ final class GroupLog {
     }
 
     /**
-     * Continues a read that is being collected in {@code page}. If its next entry is in a file, this method returns
-     * that file for the caller to read. Otherwise it adds the in-memory entries to {@code page}, and returns null.
+     * Adds the next entries of a read to {@code page} if they are in memory, and returns null. If the next entry is on
+     * disk instead, returns the file from which the caller must read it.
      */
     synchronized @Nullable EntryFile fillOrLocate(Page page) {
         EntryChain source = chainOf(page.next());
@@ -324,7 +329,10 @@ final class GroupLog {
         }
     }
 
-    /** Checks that the entries continue the chain, and returns the chain's last index after they are appended. */
+    /**
+     * Checks that the entries can be appended to {@code target} without leaving a gap or replacing committed entries.
+     * Returns the last index that {@code target} would have afterward.
+     */
     private long requireContinuation(EntryChain target, List<Entry> entries) {
         if (entries.isEmpty()) {
             return target.lastIndex();

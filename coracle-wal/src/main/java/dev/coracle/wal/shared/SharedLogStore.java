@@ -52,15 +52,16 @@ public final class SharedLogStore implements LogStore {
     /** Whether a record was added since the last sync that {@link #sync} must make durable. */
     private boolean mustSync;
 
-    /** The estimated heap size of the journal records that the current compaction covers. */
+    /** The estimated heap size of the journal records that the compaction in progress will remove from memory. */
     private long roundWeight;
 
     /** The number of groups dropped since the last journal compaction began. */
     private int drops;
 
     /**
-     * The number of group file writes that background compaction had completed when {@link #makeRoom} last refused a
-     * write. It serves as a progress indicator, and stops increasing if compaction or the storage thread hangs.
+     * The number of file writes that background compaction had completed when {@link #makeRoom} last refused a write.
+     * If this number increases between refusals, compaction is making progress. It stops increasing if compaction or
+     * the storage thread hangs.
      */
     private volatile long filedAtRefusal;
 
@@ -292,8 +293,9 @@ public final class SharedLogStore implements LogStore {
     /**
      * {@inheritDoc}
      *
-     * <p>This store does not record the call in the journal. If an entry file is missing at the next start and a
-     * snapshot covers its entries, recovery assumes that it was deleted after such a call.
+     * <p>This store does not record in the journal that entries were released. At the next start, a file of entries may
+     * therefore be missing. If a snapshot covers those entries, recovery assumes that they were released, and does not
+     * report the file as lost.
      */
     @Override
     public synchronized void release(long group, long index) throws StorageException {

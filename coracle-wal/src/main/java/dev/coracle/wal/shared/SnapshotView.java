@@ -16,7 +16,7 @@ final class SnapshotView implements SnapshotStore {
     private final Disk disk;
     private final FileSnapshotStore files;
 
-    /** Whether this view has made the directory durable. */
+    /** Whether this object has durably created the snapshot directory. */
     private volatile boolean created;
 
     SnapshotView(Disk disk, Path directory) {

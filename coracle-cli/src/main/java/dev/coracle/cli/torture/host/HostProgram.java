@@ -86,15 +86,15 @@ public final class HostProgram {
         }
     }
 
-    @SuppressWarnings("deprecation") // The bank is deprecated, but only it tests state machines' timers and keys.
+    @SuppressWarnings("deprecation") // Only the deprecated bank example tests state machines' timers and keys.
     private static RaftHostBuilder withMachines(GroupType<?, ?, ?> map, Path statement) {
         return BankHost.declare(RaftHost.builder(), statement).shards(ShardedMap.NAME, map, ShardedMap.SHARDS);
     }
 
     /**
-     * Returns a host builder for the entity workloads. Each process charges a random transfer fee, to simulate hosts
-     * that run different releases during a deployment. Snapshots are taken frequently, so that a host that was down for
-     * a few seconds has to catch up from a snapshot.
+     * Returns a host builder for the entity workloads. Each process picks a random fee for transfers between bank
+     * accounts. This simulates hosts that run different releases of the application. Snapshots are taken frequently, so
+     * that a host that was down for a few seconds has to catch up from a snapshot.
      */
     private static RaftHostBuilder withEntities(Path statement) {
         System.setProperty(

@@ -27,7 +27,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
-/** Handles the requests of {@link EntityAdmin} within a batch. */
+/**
+ * Handles {@link EntityAdmin} requests on a shard's leader. The requests see the uncommitted changes of the batch of
+ * commands that the leader is building.
+ */
 record EntityAdminHandler(
         EntitySchema<?> schema,
         String group,

@@ -24,8 +24,9 @@ final class TimerAndMessageQueue {
     private static final long MAX_BACKOFF_MILLIS = 300_000;
 
     /**
-     * The interval at which a paused timer or message is checked again while the cluster is below format level 9.
-     * Polling is needed there, because the next leader may run a release that cannot resume paused work.
+     * The interval at which a paused timer or message is polled, to see whether it may run again. Polling is used only
+     * while the cluster's data format version (format level) is below 9. In such a cluster, the next leader may run an
+     * older release that cannot resume paused work.
      */
     private static final long RECHECK_MILLIS = 60_000;
 
@@ -121,8 +122,8 @@ final class TimerAndMessageQueue {
     }
 
     /**
-     * Sets a failed timer or message aside for a retry with exponential backoff. It failed without crashing the leader,
-     * so it is no longer suspected of causing crashes.
+     * Sets a failed timer or message aside for a retry with exponential backoff. Also resets its count of suspected
+     * leader crashes, because this attempt ended without a crash.
      */
     void park(TimerOrMessageJob job, String reason) {
         RowValueFormats.Failures before = failuresOf(job);

@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Links a call to its connection, and accounts for the memory of the call's requests. A request counts from its arrival
- * until the call requests the next one or ends. Confined to the connection's event loop.
+ * Links a call to its connection, and tracks the memory that the call's requests use. A request's memory is counted
+ * from its arrival until the call asks for the next request or ends. Used only on the connection's event loop.
  */
 public abstract class Intake {
     private final EventExecutor loop;
@@ -17,7 +17,10 @@ public abstract class Intake {
     private boolean unary;
     private boolean done;
 
-    /** The call, and the memory reservation for its requests. Both are null if the call was refused immediately. */
+    /**
+     * The call that receives the requests. This field and {@code claim}, the call's memory reservation, are null if the
+     * call was refused immediately.
+     */
     private @Nullable Call call;
 
     private Budget.@Nullable Claim claim;
@@ -69,18 +72,21 @@ public abstract class Intake {
         return claim != null && claim.isEvicted();
     }
 
-    /** Whether data that arrives now may still be served. */
+    /** Returns whether the call still accepts request data. If not, the caller should drop the data. */
     public final boolean takesData() {
         return !done && call != null && call.isOpen() && !isEvicted();
     }
 
-    /** Notes that a request has been delivered, and returns whether it may be served. */
+    /**
+     * Records that a complete request of the given size has arrived. Returns false if the request must be refused for
+     * lack of memory.
+     */
     boolean maybeServe(int bytes) {
         // Count the request at its decompressed size.
         requestBytes = bytes;
         done = unary;
-        // Protect a unary call from eviction once it is served, because a refusal promises that the request had no
-        // effect.
+        // Once a unary request is being served, its memory reservation must not be taken away. Losing the reservation
+        // would refuse the call, and a refusal tells the client that the request had no effect.
         return recount() && (!unary || Objects.requireNonNull(claim).maybePin());
     }
 
@@ -109,8 +115,9 @@ public abstract class Intake {
 
     private void refuse(Call refused) {
         refused.close(Errors.TOO_MANY_REQUESTS);
-        // This task runs after gRPC has flushed. If the call still has not ended, its status is queued behind unread
-        // responses, so reset the stream to free the requests' memory.
+        // This task runs after gRPC has flushed its output. If the call has not ended by then, the refusal is queued
+        // behind responses that the client has not read. In that case, reset the stream to free the memory of the
+        // call's requests.
         refused.execute(() -> {
             if (!refused.hasEnded()) {
                 reset(Http2Error.ENHANCE_YOUR_CALM);

@@ -5,12 +5,12 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Limits the total memory of large responses. A response counts from before it is encoded until the client has read it.
- * Thread-safe.
+ * Limits the total memory of large responses. A response's memory is reserved before the response is encoded, and
+ * released when the client has read it. Thread-safe.
  *
- * <p>A connection may reserve memory only if more stays free than the connection already uses, so a client that does
- * not read gets at most about half of the total. A response must also leave a multiple of its own size free, so that
- * large responses cannot block smaller ones.
+ * <p>A connection may reserve memory only if the memory that remains free exceeds what that connection already uses. A
+ * client that reads nothing can therefore take at most about half of the total. In addition, each reservation must
+ * leave several times its own size free, so that large responses cannot block smaller ones.
  */
 final class ResponseRoom {
     private static final int HEADROOM_FACTOR = 8;
@@ -38,7 +38,7 @@ final class ResponseRoom {
         NONE,
         /** Other calls on the same connection are waiting, or more than half of the budget is in use. */
         LOW,
-        /** Calls on other connections are waiting. */
+        /** Calls on other connections are waiting for memory. */
         HIGH
     }
 
@@ -48,9 +48,9 @@ final class ResponseRoom {
         private long bytes;
 
         /**
-         * Whether a call of this connection was reset for not reading its response, while other calls of the connection
-         * were waiting for memory. The client probably would not read those responses either, so the connection gets
-         * memory last.
+         * Whether this connection is the last to get memory. Set if the client fails to read one response while further
+         * responses on the same connection are waiting for memory. The client would probably not read the further
+         * responses either.
          */
         private boolean blamed;
 
@@ -94,14 +94,16 @@ final class ResponseRoom {
          * Replaces the current reservation with one of {@code size} bytes, and returns whether the memory was
          * available.
          *
-         * @param mayWait whether to wait in line if the memory is unavailable; if false, the reservation may also use
-         *     most of the memory that is normally kept free for smaller responses
+         * @param mayWait if true and the memory is unavailable, the reservation is queued until memory is released. If
+         *     false, the reservation is never queued, but may use most of the memory that is normally kept free for
+         *     smaller responses
          */
         boolean maybeReserve(long size, boolean mayWait) {
             synchronized (ResponseRoom.this) {
                 long granted = bytes;
                 clear();
-                // A response may have grown slightly while it waited. That must not send it to the back of the queue.
+                // A response may have grown while it waited for memory. Treat it as urgent if it needs at most twice
+                // the memory that was granted, so that it does not have to queue again.
                 boolean fits = size <= granted || share.fits(size, !mayWait || size <= 2 * granted);
                 if (fits) {
                     hold(size);
@@ -168,9 +170,11 @@ final class ResponseRoom {
     }
 
     /**
-     * Grants available memory to waiting connections, and returns true if none of them is still waiting. Considers only
-     * the low-priority connections, whose clients have failed to read a response, if {@code blamed} is true, and only
-     * the other connections if it is false.
+     * Grants available memory to the waiting connections of one priority. Returns true if no connection of that
+     * priority is still waiting.
+     *
+     * @param blamed true for the low-priority connections, whose clients have failed to read a response; false for all
+     *     other connections
      */
     private boolean grantAll(boolean blamed) {
         boolean all = true;

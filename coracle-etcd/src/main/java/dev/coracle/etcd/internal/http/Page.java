@@ -29,7 +29,10 @@ record Page(HttpResponseStatus status, String contentType, String text) implemen
         return new Page(status, JSON, error.toString());
     }
 
-    /** The last line of a stream that has failed, with the fields of etcd 3.5 and those of later versions. */
+    /**
+     * Returns the JSON error that is sent as the last line of a failed response stream. It has the error fields of both
+     * etcd 3.5 and later etcd versions.
+     */
     static Page streamError(Status failure) {
         HttpResponseStatus status = httpStatus(failure);
         JsonObject error = fields(failure);

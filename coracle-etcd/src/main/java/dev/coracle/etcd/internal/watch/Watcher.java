@@ -25,11 +25,12 @@ final class Watcher {
     record End(Body response) implements Next {}
 
     /**
-     * The events of one watch response, possibly none.
+     * The events of one watch response. The list of events may be empty.
      *
      * @param rest the events that are left for later fragments of the response; this is a view of the history's list,
      *     not a copy
-     * @param oldest the oldest revision in the history; the previous values of its events are no longer available
+     * @param oldest the oldest revision in the store's history. Events at that revision are sent without the key's
+     *     previous value, which is no longer available
      * @param next the revision at which the watch continues
      */
     record Batch(List<Event> events, List<Event> rest, long oldest, long next) implements Next {
@@ -77,9 +78,9 @@ final class Watcher {
             return collect(List.of(unfinished.rest), unfinished.oldest, unfinished.next, maxBytes);
         }
         Cursor.Page page = cursor.read(state);
-        // If the watch's revision has been compacted, report a revision that will stay in the history for a while,
-        // because the client resumes from it. The oldest revision is not suitable, since a full history discards it at
-        // the next write.
+        // If the watch's revision has been compacted, cancel the watch and tell the client at which revision to resume.
+        // Choose a revision that will stay in the history for a while. The oldest revision would not do, because a full
+        // history discards it at the next write.
         return page == null
                 ? new End(Responses.watchCanceled(
                         id, state.history().firstLasting(state.limits().historyBytes())))
@@ -87,8 +88,9 @@ final class Watcher {
     }
 
     /**
-     * Collects the events for one response. If they do not fit into one fragment, the split always falls within the
-     * last revision, because the earlier revisions together are smaller than a fragment.
+     * Collects the events of the given revisions for one watch response. If the response must be split into fragments,
+     * only events of the last revision are left over. This is because all earlier revisions together are smaller than
+     * one fragment.
      */
     private Next collect(List<List<Event>> revisions, long oldest, long next, long maxBytes) {
         List<Event> events = new ArrayList<>();

@@ -6,7 +6,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Request;
 import org.jspecify.annotations.Nullable;
 
-/** Reads etcd's requests, except those of {@link KvRequest}. */
+/** Parsers for the protobuf requests of etcd's API. The key-value requests are parsed by {@link KvRequest} instead. */
 public final class Parsers {
     /** A {@code LeaseGrantRequest}. */
     public record Grant(long id, long ttlSeconds) {}

@@ -30,9 +30,9 @@ public final class EffectActivationPolicy {
     private final int since;
 
     /**
-     * Proposes the entry that gives the group an ID as a sender and recipient, without enabling effects for its
-     * commands. This is needed for a group that only receives messages, and for a copy that was restored under a new
-     * name.
+     * Proposes the log entry that assigns the group its ID for exchanging messages with other groups. That entry does
+     * not allow the group's commands to produce events, messages or timers. It is needed by a group that only receives
+     * messages, and by a group that was restored under a new name.
      */
     private final EffectActivationProposer identity;
 
@@ -43,8 +43,8 @@ public final class EffectActivationPolicy {
     private final @Nullable EffectActivationProposer effects;
 
     /**
-     * True once a command has waited in vain for all members to reach the version that supports effects. Later commands
-     * then proceed without waiting.
+     * Whether an attempt to enable effects has failed because some member's version may not support them. Once this is
+     * true, commands no longer wait for such an attempt.
      */
     private volatile boolean refused;
 
@@ -65,8 +65,8 @@ public final class EffectActivationPolicy {
         this.timing = proposals.timing();
         since = settings.effectsSince;
         CompatibilityVersion needed = new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, since);
-        // If the application has had effects from its first version, do not wait for a member that is down, because
-        // every member supports them.
+        // If every version of the application has used effects (since == 0), assume that a member that is down supports
+        // them, instead of waiting for that member.
         EffectActivationProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
@@ -85,7 +85,10 @@ public final class EffectActivationPolicy {
                 false);
     }
 
-    /** Returns whether the group uses or may use effects, so that its leader may have work to do. */
+    /**
+     * Returns whether the group uses or may use effects (events, messages and timers). If not, its leader never has any
+     * effects to process.
+     */
     boolean isRelevant() {
         return effects != null || state.isUsed();
     }
@@ -94,22 +97,26 @@ public final class EffectActivationPolicy {
         return identity.isApplied();
     }
 
-    /** Runs {@code next} as soon as a command that needs the given version may be logged. */
+    /**
+     * Runs {@code next} once the log entries that must precede a command have been applied. These entries enable
+     * effects if necessary, and record the version that the command needs.
+     */
     void beforeCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(needed, deadlineNanos, reply, next));
     }
 
     /**
-     * Runs {@code next} as soon as a command may be logged in a group that has neither effects nor idempotency keys.
+     * Runs {@code next} once the group's log records the version that a command needs. Used for groups that have
+     * neither effects (events, messages and timers) nor idempotency keys.
      */
     void beforePlainCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         logVersion.await(needed, deadlineNanos, reply, next);
     }
 
     /**
-     * Runs {@code next} as soon as an operator's command may be logged. If the group is a restored copy, the entries
-     * that suspend its effects are logged first. They could otherwise undo the operator's command to release those
-     * effects.
+     * Runs {@code next} once an operator's command may be appended to the log. If the group was restored under a new
+     * name, the entries that suspend its effects are appended first. In the opposite order, they would undo an
+     * operator's command to resume the effects.
      */
     void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
         identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
@@ -144,8 +151,8 @@ public final class EffectActivationPolicy {
     }
 
     /**
-     * Runs {@code next} as soon as incoming messages may be logged. The members must support the needed version, and
-     * the group must have logged its ID as a recipient.
+     * Runs {@code next} once messages from other groups may be appended to the log. This requires that all members
+     * support the version {@code needed}, and that the group's ID for exchanging messages is in the log.
      */
     void beforeMessages(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         gate.pass(
@@ -155,15 +162,16 @@ public final class EffectActivationPolicy {
                 () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
     }
 
-    /** Returns whether {@link #advance} has nothing left to do. */
+    /** Returns whether the group needs no further call of {@link #advance} to enable its effects. */
     boolean isComplete() {
         boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
         return begun && (!state.origin().hasBegun() || versions.required().covers(CompatibilityVersion.EFFECTS));
     }
 
     /**
-     * Makes one attempt to enable the group's effects (outgoing events, messages and timers) in the background. On
-     * hosts, it finally raises the cluster's required version, so that hosts without support for effects cannot join.
+     * Tries once to perform the next step of enabling the group's effects (outgoing events, messages and timers).
+     * Called in the background. In a cluster of hosts, the last step raises the cluster's required version, so that
+     * hosts that do not support effects cannot join.
      */
     void advance(Reply<VoidResult> reply) {
         long deadlineNanos = timing.requestDeadlineNanos();

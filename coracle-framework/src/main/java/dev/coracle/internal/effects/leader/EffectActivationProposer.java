@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs the entries that enable a group's effects, also after a restore, and delays requests until those entries are
- * applied. Thread-safe.
+ * Proposes the log entries that enable a group's effects (events, messages and timers), and delays requests until those
+ * entries are applied. A group that was restored from a backup may need such entries again. Thread-safe.
  */
 final class EffectActivationProposer {
-    /** Verifies that all members can apply the entry. */
+    /** Checks that all members run a version that can apply the log entry that enables effects. */
     interface VersionCheck {
         void pass(long deadlineNanos, Reply<?> reply, Runnable next);
     }
@@ -51,8 +51,8 @@ final class EffectActivationProposer {
         this.group = group;
         clusterId = identity.clusterId();
         this.active = active;
-        // Mix in the random incarnation, because a cluster ID may be derived from the settings and recur after the
-        // cluster is wiped.
+        // Derive the group's ID from both the cluster ID and the data directory's random ID (incarnation). The cluster
+        // ID alone is not unique: a cluster that is wiped and started with the same settings may get it again.
         entries = () -> new EffectLogEntry.Begin(
                 new SplittableRandom(identity.clusterId() ^ identity.incarnation()).nextLong() | 1,
                 group,
@@ -84,8 +84,9 @@ final class EffectActivationProposer {
     }
 
     /**
-     * Returns the next entry to log. A group that was restored under a new name first logs that its effects are
-     * suspended, and only then logs its new ID. Once it has the new ID, it can no longer be recognized as a copy.
+     * Returns the next entry to propose. For a group that was restored under a new name, the entry that suspends its
+     * effects comes before the entry that assigns its new ID. This order is required because the group can be
+     * recognized as a restored copy only while it still has the old ID.
      */
     private EffectLogEntry nextEntry() {
         EffectSourceIdentity origin = state.origin();

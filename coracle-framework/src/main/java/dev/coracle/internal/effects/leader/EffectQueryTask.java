@@ -25,11 +25,11 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A linearizable query about a group's effects.
+ * A linearizable query about a group's effects (events, messages and timers).
  *
- * @param name the group that is queried, or a topic
- * @param id an event ID, or two numeric arguments in its index and term fields
- * @param state the leader's state; null in a client
+ * @param name the name of the group or topic that the query is about
+ * @param id the query's argument: either an event ID, or two numbers that are stored in the ID's index and term fields
+ * @param state the leader's effect state, which answers the query; null in a client
  */
 public record EffectQueryTask<T>(
         Question<T> question,
@@ -53,8 +53,8 @@ public record EffectQueryTask<T>(
             BiConsumer<T, ByteWriter> writer,
             Reader<T> reader) {}
 
-    // A group that was restored under a new name reports no sent or received messages, even before it has logged its
-    // own ID.
+    // A group that was restored under a new name still has the original group's message positions until it gets its own
+    // ID. So if the name in the state differs, report that no messages were sent or received.
     private static final Question<MessageDeliveryPositions> POSITIONS = new Question<>(
             1,
             (state, task) -> state.origin().hasBegunAs(task.name)

@@ -9,10 +9,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a group refuse new work before its deletion, so that its pending events and messages can be delivered. In the
- * first step the group refuses commands, and in the second step also timers and incoming messages. The fence expires
- * automatically, in case the deleting host fails. From format level 8 on, the second step is written to the log, so
- * that it also binds the next leader. Thread-safe.
+ * Makes a group refuse new work before its deletion, so that its pending events and messages can be delivered.
+ * Thread-safe.
+ *
+ * <p>The fence has two stages. In the first stage, the group refuses commands. In the second stage, it also stops
+ * firing timers and refuses incoming messages. The fence expires automatically, in case the host that is deleting the
+ * group fails. From data format version (format level) 8 on, the second stage is recorded in the log, so that it
+ * survives a change of leader.
  */
 public final class GroupDeletionFence {
     static final Failure REFUSAL = ReplyCallbacks.refused(EffectState.CLOSED);
@@ -34,7 +37,10 @@ public final class GroupDeletionFence {
         return current() != null || isLogged();
     }
 
-    /** Returns whether timers and messages are blocked as well as commands. */
+    /**
+     * Returns whether the fence is in its second stage, in which it blocks timers and incoming messages in addition to
+     * commands.
+     */
     boolean isComplete() {
         Local now = current();
         return (now != null && now.isComplete) || isLogged();
@@ -50,8 +56,8 @@ public final class GroupDeletionFence {
     }
 
     /**
-     * Fences the group for the given time, and runs {@code next} once all requests that were already admitted are
-     * applied.
+     * Makes the group refuse new commands for {@code millis} milliseconds. If {@code completely} is true, also blocks
+     * timers and incoming messages. Runs {@code next} once all previously accepted requests have been applied.
      */
     void close(boolean completely, long millis, long deadlineNanos, Reply<?> reply, Runnable next) {
         boolean wasComplete = isComplete();
@@ -71,7 +77,10 @@ public final class GroupDeletionFence {
         }
     }
 
-    /** Removes the fence, and returns the entry that must be logged for that, or null if none is needed. */
+    /**
+     * Lets the group accept new work again. Returns the log entry that the caller must propose to record this change,
+     * or null if no entry is needed.
+     */
     @Nullable
     EffectLogEntry open() {
         local = null;

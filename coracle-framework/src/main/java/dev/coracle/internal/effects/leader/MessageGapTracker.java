@@ -31,7 +31,10 @@ public final class MessageGapTracker {
     private final MessageRecipientSynchronizer addresses;
     private final EffectProposer proposals;
 
-    /** The gaps that were found, by recipient name. Some may have been closed since. */
+    /**
+     * The gaps that this leader has found in the group's outgoing messages, by recipient name. The map may still
+     * contain gaps that have since been resolved.
+     */
     private final Map<String, Found> found = new ConcurrentSkipListMap<>();
 
     public MessageGapTracker(EffectState state, MessageRecipientSynchronizer addresses, EffectProposer proposals) {
@@ -72,8 +75,9 @@ public final class MessageGapTracker {
                             deadlineNanos,
                             ReplyCallbacks.<DeliveryReceipt>onDone(reply, receipt -> {
                                 EffectId delivered = state.lastMessageUpTo(group, receipt.last());
-                                // Compare with a range, because messages may have been acknowledged while the response
-                                // was in flight.
+                                // There is no gap if the recipient's last message lies between this group's last
+                                // delivered message before the query and the one after it. An exact match cannot be
+                                // required, because delivery continues while the query is in flight.
                                 if (before.isAfter(receipt.last())
                                         || receipt.last().isAfter(delivered)) {
                                     note(group, target, receipt);
@@ -129,8 +133,8 @@ public final class MessageGapTracker {
     }
 
     /**
-     * Accepts a message gap between this group and a recipient, so that delivery resumes. If no gap is known yet, the
-     * recipient is first queried to find one.
+     * Resumes message delivery to a recipient despite a gap, which is a disagreement about the last message delivered.
+     * If this leader knows of no gap yet, it first queries the recipient to detect one.
      */
     void accept(String group, long deadlineNanos, Reply<@Nullable Object> reply) {
         Runnable log = () -> logAcceptance(group, deadlineNanos, reply);

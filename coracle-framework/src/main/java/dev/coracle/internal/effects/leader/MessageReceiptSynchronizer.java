@@ -14,9 +14,12 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Before this group accepts a message batch from another group, logs which of its own messages that group has received.
- * This is needed because the batch may return or answer a message whose acknowledgement was lost. If that message
- * stayed pending here, deleting the other group would return it a second time. Thread-safe.
+ * Brings this group's message acknowledgements up to date before it accepts messages from another group. It asks the
+ * other group which messages that group has received, and records the response in the log. Thread-safe.
+ *
+ * <p>Suppose that group A sends a message to group B, and the acknowledgement is lost. B then answers the message, or
+ * returns it as refused. Without this class, A would still list the message as pending. If B were then deleted, A would
+ * get the message back as undeliverable, although B has already handled it.
  */
 public final class MessageReceiptSynchronizer {
     private final EffectState state;
@@ -42,10 +45,11 @@ public final class MessageReceiptSynchronizer {
     }
 
     /**
-     * Prepares this group to accept a message batch. Records the batch's sender as a known group, and logs the
-     * acknowledgement of all messages that the sender has received from this group. Then calls {@code next}.
+     * Prepares this group to accept a batch of messages from another group, and then calls {@code next}. First records
+     * in the log which group the sender's name refers to. Then acknowledges, in the log, all messages that the sender
+     * has received from this group.
      *
-     * @param next receives the deadline for the batch's entries
+     * @param next receives the deadline for appending the batch's messages to the log
      */
     void await(InterGroupMessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         Runnable check = () ->
@@ -58,8 +62,8 @@ public final class MessageReceiptSynchronizer {
     }
 
     /**
-     * Returns whether the sender is a shard of this group's own set. Such shards need no check, because they are
-     * deleted together.
+     * Returns whether the sender and this group are shards of the same shard set. Such shards are always deleted
+     * together, so their acknowledgements need not be synchronized.
      */
     private boolean isFromOwnSet(InterGroupMessageBatch batch) {
         return GroupNames.setOf(batch.senderName())
@@ -79,7 +83,8 @@ public final class MessageReceiptSynchronizer {
             reply.failed(ReplyCallbacks.refused("the recipient's host has not heard of the sender yet"));
             return;
         }
-        // Report a timeout, which makes the sender retry with a longer deadline.
+        // If the query to the sender fails, report the failure as a timeout. The sender then retries its messages with
+        // a longer deadline.
         Reply<DeliveryReceipt> answer = ReplyCallbacks.of(
                 receipt -> acknowledge(address, receipt, deadlineNanos, reply, next),
                 failure -> reply.failed(new Failure(
@@ -97,9 +102,9 @@ public final class MessageReceiptSynchronizer {
         if (state.countUpTo(address, receipt.last()) == 0) {
             next.accept(deadlineNanos);
         } else {
-            // Use a new deadline, which may outlast the sender's attempt. With a slow state machine, every attempt
-            // could otherwise use up its time on logging the latest acknowledgement, and the batch would never be
-            // logged.
+            // Give the incoming messages a new deadline once the acknowledgement is applied. With a slow state machine,
+            // the acknowledgement may use up the sender's whole deadline. That could happen on every retry, so the
+            // messages would never be appended.
             proposals.propose(
                     new EffectLogEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
                     ReplyCallbacks.onDone(

@@ -19,11 +19,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a group's replicated record of its message recipients in sync with the catalogue. On the leader, it logs which
- * group each recipient name refers to, and returns the messages for deleted groups to their sender.
+ * Keeps a group's replicated records of its message recipients in sync with the catalogue (the cluster's list of
+ * groups). On the leader, this class records in the log which group each recipient name refers to. If a recipient has
+ * been deleted, its pending messages are returned to the sending group as undeliverable.
  *
- * <p>A sender that was restored from a backup does not return such messages automatically. The recipient may be
- * restored next from the same backup, with some of the messages already applied.
+ * <p>If the sending group was restored from a backup, messages for a missing recipient are not returned automatically.
+ * The recipient may soon be restored from the same backup, and may already have applied some of the messages.
  */
 public final class MessageRecipientSynchronizer {
     /** The maximum number of outdated recipient records that are corrected in one pass over the recipients. */
@@ -39,8 +40,8 @@ public final class MessageRecipientSynchronizer {
     private final long ownCluster;
 
     /**
-     * The catalogue's count of deleted groups at the last check that found no outdated recipient record. Confined to
-     * the worker, like {@link #sweeping}.
+     * The number of group deletions in the catalogue when {@code sweep} last found all recipient records up to date.
+     * This field and {@link #sweeping} are used only on the worker thread.
      */
     private long swept = -1;
 
@@ -60,8 +61,9 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Returns the route to an outbox's recipient. Returns null if the recipient's record needs an {@link #update}
-     * first, or if this group has been replaced or deleted.
+     * Returns the route to the recipient at the given address. Returns null if this group's record of the recipient is
+     * outdated, in which case {@link #update} must be called first. Also returns null if this group itself has been
+     * replaced or deleted.
      */
     @Nullable
     Target targetOf(OutboxAddress address) {
@@ -94,15 +96,19 @@ public final class MessageRecipientSynchronizer {
         return row != null && row.clusterId() == cluster;
     }
 
-    /** Returns whether a batch is addressed to this group, and its sender has been neither replaced nor deleted. */
+    /**
+     * Returns whether this group may accept a batch of messages. The batch must be addressed to this group's cluster
+     * ID, and the sending group must not have been replaced or deleted.
+     */
     boolean accepts(InterGroupMessageBatch batch) {
         return batch.senderCluster() == 0
                 || (batch.recipientCluster() == ownCluster && isCurrent(batch.senderName(), batch.senderCluster()));
     }
 
     /**
-     * Runs {@code next} once this group has logged which group the given name currently refers to. This ensures that a
-     * message that is returned to that group cannot reach a later group of the same name. Thread-safe.
+     * Records in this group's log which group currently has the given name, and then runs {@code next}. The record
+     * ensures that a message returned to that name cannot reach a different group that gets the name later.
+     * Thread-safe.
      */
     void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
         String name = GroupNames.setOf(group);
@@ -116,9 +122,9 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Returns whether this host's catalogue may be so stale that it still lists a deleted group with this name. That
-     * matters if an earlier leader has already returned the messages for that group, because the group may still be
-     * running and could return them a second time.
+     * Returns whether this host's copy of the catalogue may still list a group with this name although the group has
+     * been deleted. This matters because an earlier leader may already have returned the messages for the deleted group
+     * as undeliverable. The deleted group may still be running, and could return the same messages again.
      */
     private boolean mayHaveMissedDeletion(String name) {
         RecipientNameBinding binding = state.bindingOf(name);
@@ -146,14 +152,17 @@ public final class MessageRecipientSynchronizer {
         }
     }
 
-    /** Returns whether this group was restored and the given recipient no longer exists. Thread-safe. */
+    /**
+     * Returns whether this group is waiting for a recipient to be restored. That is the case if this group was restored
+     * from a backup, and the recipient no longer exists. Thread-safe.
+     */
     boolean awaitsRestore(String group) {
         return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
     }
 
     /**
-     * Logs that the recipient of a message batch was created or deleted. Fails the reply if this group's record of that
-     * recipient is already up to date.
+     * Proposes a log entry that updates this group's record of a batch's recipient, because the recipient was created
+     * or deleted. Fails the reply if the record is already up to date.
      */
     void update(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
         String name = GroupNames.setOf(batch.address().name());
@@ -168,7 +177,8 @@ public final class MessageRecipientSynchronizer {
             propose(correction(name, known), reply);
             return;
         }
-        // Catch up first, because this host may not know yet that the group was created or recreated.
+        // Bring this host's catalogue up to date first, because it may not show yet that the recipient was created or
+        // recreated.
         recipients.catchUp(ReplyCallbacks.of(
                 current -> propose(
                         !current.has(name) && isGone(name, batch, current)
@@ -199,8 +209,8 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Returns the entry that corrects a recipient's record, or null if the record is correct or this catalogue is too
-     * old to tell.
+     * Returns the log entry that updates this group's record of a recipient to match the catalogue. Returns null if the
+     * record is already correct, or if the given catalogue is too stale to decide.
      */
     private @Nullable EffectLogEntry correction(String name, CatalogueState catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);
@@ -226,9 +236,10 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Returns whether a recipient's binding was made in an earlier cluster of hosts that had the same cluster ID. This
-     * can happen because hosts that are bootstrapped again from the same member list get the same cluster ID, but
-     * number their groups anew. Such a binding is recognized by a group ID that is too high for the current catalogue.
+     * Returns whether a binding, which maps a recipient's name to a group ID, was made in an earlier cluster with the
+     * same cluster ID. Hosts that are bootstrapped again from the same member list get the same cluster ID, but assign
+     * group IDs from the beginning again. A binding from the earlier cluster is recognized by a group ID that is too
+     * high for the current catalogue.
      */
     private boolean isOfEarlierHosts(
             RecipientNameBinding binding, @Nullable CatalogueGroupRecord first, CatalogueState catalogue) {
@@ -241,7 +252,10 @@ public final class MessageRecipientSynchronizer {
         return new RecipientNameBinding(recipients.clusterId(), first.id(), ownCluster);
     }
 
-    /** Returns whether the binding may have been made before this group was restored or recovered. */
+    /**
+     * Returns whether a binding, which maps a recipient's name to a group ID, may date from before this group was
+     * restored or recovered.
+     */
     private boolean isInherited(RecipientNameBinding binding, CatalogueState catalogue) {
         return binding.equals(RecipientNameBinding.NONE)
                 ? isRestored(catalogue.group(state.origin().group()))
@@ -253,9 +267,9 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Returns whether the group that a recipient name was bound to has been deleted. If both the sender and the
-     * recipient were restored, the restored recipient counts as the same group. They may come from the same backup, and
-     * if they do not, the recipient detects a gap in the messages.
+     * Returns whether the group to which a recipient's name is bound has been deleted. If both this group and the
+     * recipient were restored from backups, the restored recipient counts as the original one. The two groups may come
+     * from the same backup. If they come from different backups, the recipient detects a gap in the messages.
      */
     private boolean hasLostRecipient(String name, RecipientNameBinding binding, CatalogueState catalogue) {
         CatalogueGroupRecord first = catalogue.first(name);
@@ -266,8 +280,9 @@ public final class MessageRecipientSynchronizer {
         } else if (first == null) {
             return catalogue.nextGroup() > binding.group();
         }
-        // A single restored shard may join a shard set that is newer than its binding. Its messages to its own set must
-        // still be delivered.
+        // A single shard may be restored into a shard set that was created after the backup. The shard's binding then
+        // still refers to the old set. Do not treat that set as a deleted recipient, because messages to the shard's
+        // own set must still be delivered.
         String own = state.origin().group();
         boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
@@ -279,8 +294,9 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Returns whether this group has processed the given number of group deletions. That is the case if this host's
-     * catalogue has at least that many, and this group has no outdated records of deleted recipients left. Thread-safe.
+     * Returns whether this group has caught up with the cluster's first {@code deleted} group deletions. This requires
+     * that this host's catalogue contains those deletions, and that this group has removed its records of the deleted
+     * recipients. Thread-safe.
      */
     public boolean hasSwept(long deleted) {
         CatalogueState catalogue = recipients.catalogue();
@@ -294,8 +310,8 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Removes the records of deleted recipients, including those without pending messages. Otherwise the first message
-     * to a new group of the same name would be returned.
+     * Removes this group's records of deleted recipients, even if no messages are pending for them. If a record stayed
+     * and a new group took the same name, the first message to the new group would be returned as undeliverable.
      */
     void sweep(Runnable again) {
         CatalogueState catalogue = recipients.catalogue();
@@ -325,8 +341,9 @@ public final class MessageRecipientSynchronizer {
     }
 
     /**
-     * Returns whether the record of a recipient that no longer exists may be removed. A record that was made in another
-     * cluster is kept, because the recipient may still be restored into this cluster.
+     * Returns whether this group may remove its record of a recipient that no longer exists. The record is kept if
+     * messages are pending for the recipient. It is also kept if it was made in another cluster, because the recipient
+     * may still be restored into this cluster.
      */
     private boolean mayForget(String name) {
         RecipientNameBinding binding = state.bindingOf(name);

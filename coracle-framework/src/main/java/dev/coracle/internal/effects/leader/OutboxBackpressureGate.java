@@ -32,8 +32,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     private final boolean leaderDecides;
 
     /**
-     * The maximum size of a command's entry. On hosts, the node's own limit is higher to allow for the overhead of
-     * messages.
+     * The maximum size of a command's log entry. On a host, the Raft node allows larger entries, because a command that
+     * is sent as a message between groups needs extra bytes.
      */
     private final int maxProposalBytes;
 
@@ -109,9 +109,9 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     /**
-     * Returns the memory limit because of which a command must be refused, or null if the command may be logged. A
-     * retry with a known idempotency key is always allowed, because it uses no more memory and must get its result. A
-     * new key is allowed at the key limit if it can replace an expired key.
+     * Returns the memory limit that prevents a command from being accepted, or null if there is none. A retry with a
+     * known idempotency key is always accepted, because it uses no more memory and its caller must get the result. If
+     * the limit on idempotency keys is reached, a new key is accepted only if an expired key can make room for it.
      */
     private EffectMemoryLimits.@Nullable Part fullFor(byte[] data, CommandAppendPreconditions needed) {
         EffectMemoryLimits.Part full = limits.full(needed.room());
@@ -130,8 +130,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
             clock.stamp(
                     deadlineNanos, reply, timeMillis -> propose.propose(entryOf(data, timeMillis), timeMillis, reply));
         } else {
-            // Use the local clock without comparing it to the other members' clocks. Until effects are enabled, those
-            // members may be too old to report their time.
+            // Take the timestamp from the local clock, without checking that clock against the other members' clocks.
+            // Effects are not enabled yet, so the other members may run a version that cannot report its time.
             propose.propose(data, calendar.timeMillis(), reply);
         }
     }
@@ -146,7 +146,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     /**
-     * Returns whether an entry has an idempotency key. Keyed commands are the only effect entries that clients send.
+     * Returns whether a client's entry has an idempotency key. Checking the entry's kind is enough, because a client
+     * sends the kind {@code EFFECTS} only for a command with such a key.
      */
     private boolean hasKey(byte[] data) {
         return isNative && data[0] == EntryEnvelope.EFFECTS;

@@ -20,9 +20,9 @@ public sealed interface EffectLogEntry {
     byte[] encode();
 
     /**
-     * Enables effects for a group, and assigns its {@link EffectSourceIdentity}, the identity under which it sends events and
-     * messages. A second such entry is ignored, unless the group is a copy that was restored under another name. The
-     * copy then gets the new identity, and drops its pending messages because the original group delivers them.
+     * Enables effects for a group, and assigns its {@link EffectSourceIdentity}, the ID under which it sends events and
+     * messages. A second entry of this type is ignored, unless the group is a copy that was restored under another
+     * name. Such a copy takes the new ID. It also drops its pending messages, because the original group delivers them.
      */
     record Begin(long identity, String group, boolean active, long cluster) implements EffectLogEntry {
         @Override
@@ -40,7 +40,7 @@ public sealed interface EffectLogEntry {
      *
      * @param expiryMillis the key's expiry time, which the leader sets; 0 in a request
      */
-    @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
+    @SuppressWarnings("ArrayRecordComponent") // Safe: equals() is never called on these records.
     record Keyed(long expiryMillis, byte[] key, byte[] command) implements EffectLogEntry {
         private static final int TYPE = 2;
         private static final int EXPIRY_OFFSET = 2;
@@ -65,7 +65,10 @@ public sealed interface EffectLogEntry {
                     .array();
         }
 
-        /** Returns the key of an encoded entry, in the form of an {@link PendingEffect}'s name. */
+        /**
+         * Returns the idempotency key in an encoded entry, converted to the string form that {@link PendingEffect} uses
+         * for names.
+         */
         public static String nameIn(byte[] data) {
             int length = ByteBuffer.wrap(data).getInt(KEY_OFFSET - Integer.BYTES);
             return PendingEffect.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
@@ -89,8 +92,9 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Removes the delivered events or messages up to a given ID from each listed outbox. Before that, it raises the
-     * group's {@linkplain BackupBarriers backup mark}, which keeps backups of several groups consistent.
+     * Removes delivered events or messages from the outboxes in {@code ids}, up to the ID given for each outbox. Before
+     * that, raises the group's {@linkplain BackupBarriers backup mark} to {@code mark}. The mark is the number of the
+     * latest backup, and keeps a backup of several groups consistent.
      */
     record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements EffectLogEntry {
         @Override
@@ -116,7 +120,7 @@ public sealed interface EffectLogEntry {
      * @param predecessor the sender's previous message; null if this message may follow any earlier one
      * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
      */
-    @SuppressWarnings("ArrayRecordComponent") // Entries are never compared.
+    @SuppressWarnings("ArrayRecordComponent") // Safe: equals() is never called on these records.
     record Receive(
             long mark,
             long sender,
@@ -142,8 +146,9 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Allows the restored cluster with the given ID to publish events. If the ID is {@link EffectSourceIdentity#HELD_COPY}, the
-     * entry instead suspends the effects of a group that was restored under another name.
+     * Resumes event publishing, which is suspended after a restore. {@code cluster} is the ID of the restored cluster.
+     * The special ID {@link EffectSourceIdentity#HELD_COPY} has the opposite meaning: it suspends the effects of a
+     * group that was restored under another name.
      */
     record Release(long cluster) implements EffectLogEntry {
         @Override
@@ -164,8 +169,8 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Records a recipient's number of shards, like {@link Resolve}, and also which group its name refers to. An
-     * existing binding to a newer group is kept. Requires format level 7.
+     * Records which group a recipient's name refers to, and the recipient's number of shards as in {@link Resolve}. If
+     * the name is already bound to a newer group, that binding is kept. Requires data format version (format level) 7.
      */
     record Bind(String recipient, int shards, RecipientNameBinding binding) implements EffectLogEntry {
         @Override
@@ -175,12 +180,12 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Returns the pending messages for a nonexistent recipient to their sender, and removes the record of that
-     * recipient. The entry is ignored if the recipient's binding no longer equals {@code binding}. Requires format
-     * level 7.
+     * Returns the pending messages for a nonexistent recipient to this group as undeliverable, and removes the record
+     * of the recipient. The entry is ignored if the recipient's name is no longer bound to the group in
+     * {@code binding}. Requires data format version (format level) 7.
      *
-     * @param last the last message to return if the recipient was never found to exist. Later messages stay pending,
-     *     because the recipient may have been created in the meantime.
+     * @param last the ID of the last message to return. Used only if the recipient has never been seen to exist. Later
+     *     messages stay pending, because the recipient may have been created in the meantime.
      */
     record Abandon(String recipient, RecipientNameBinding binding, EffectId last) implements EffectLogEntry {
         @Override
@@ -191,8 +196,9 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Switches a group to format level 8, in which the leader records digests of the effects in the log. The entry
-     * types with higher type numbers are logged only after this switch or a later one.
+     * Switches a group to data format version (format level) 8. From then on, the leader writes digests of the
+     * commands' effects to the log. Entry types with a higher type number than this one appear only in groups at level
+     * 8 or above.
      */
     record StartRecording() implements EffectLogEntry {
         @Override
@@ -242,9 +248,9 @@ public sealed interface EffectLogEntry {
         }
 
         /**
-         * Returns whether the given earlier timer must fire before this entry's timer. Normally it must. The exception
-         * is a timer that the leader evidently does not have, because its application code differs. That timer would
-         * never be fired, and must not block the others.
+         * Returns whether the given timer, which is due earlier, must fire before this entry's timer. The result is
+         * false only if this entry shows that the leader does not have the earlier timer. That can happen if the leader
+         * runs different application code. The leader would never fire such a timer, so it must not block other timers.
          */
         boolean waitsFor(PendingEffect earlier) {
             return earlier.id().index() > knownIndex
@@ -266,8 +272,9 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Accepts one specific gap in the messages to a group, so that delivery can resume. The next message will name
-     * {@code received} as its predecessor instead of {@code delivered}.
+     * Resumes message delivery to a group that disagrees with this group about the last message delivered. Each message
+     * names its predecessor. After this entry, the next message names {@code received} instead of {@code delivered}, so
+     * that the recipient accepts it.
      *
      * @param received the last message that the recipient has received from this group
      */
@@ -283,8 +290,8 @@ public sealed interface EffectLogEntry {
      * Makes a group refuse new work before its deletion. Commands, timers and messages are not applied if their entry's
      * time is before {@code untilMillis}.
      *
-     * @param cluster the group's cluster ID. If the group is restored from a backup, it gets a different ID, which
-     *     tells its leader to lift the restriction.
+     * @param cluster the group's cluster ID when this entry was written. A group that is restored from a backup gets a
+     *     different ID. Its leader notices the difference, and lets the group accept work again.
      */
     record CloseGroup(long untilMillis, long cluster) implements EffectLogEntry {
         public static final CloseGroup OPEN = new CloseGroup(0, 0);
@@ -296,8 +303,8 @@ public sealed interface EffectLogEntry {
     }
 
     /**
-     * Switches a group to format level 9, which includes the rules of level 8. From then on, {@link EffectRecorder}
-     * puts each command's effects in a canonical order.
+     * Switches a group to data format version (format level) 9. From then on, {@link EffectRecorder} puts each
+     * command's effects in a canonical order. As at level 8, the leader also writes digests of the effects to the log.
      */
     record StartNormalizing() implements EffectLogEntry {
         @Override

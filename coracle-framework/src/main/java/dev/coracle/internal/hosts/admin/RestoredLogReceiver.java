@@ -73,7 +73,10 @@ public final class RestoredLogReceiver {
     private final SharedReplicaFiles files;
     private final World.Worker worker;
 
-    /** The logs in progress, by replica key. Used only on the worker, like {@link #used}. */
+    /**
+     * The logs that are being restored, by replica key. This field and {@link #used} are accessed only on the worker
+     * thread.
+     */
     private final Map<Long, Stage> stages = new TreeMap<>();
 
     /** The replica keys that have been opened since this host started. None may be opened again. */
@@ -88,7 +91,10 @@ public final class RestoredLogReceiver {
         this.worker = worker;
     }
 
-    /** Handles a restore step that involves this host's files. */
+    /**
+     * Handles a client's request for one step of a restore on this host, such as writing a part of a log or aborting
+     * the restore.
+     */
     public void handle(RestoreStep step, ByteReader in, Reply<VoidResult> reply) throws MalformedException {
         if (step == RestoreStep.AWAIT) {
             await(in.text("group"), in.int64("clusterId"), reply);
@@ -168,7 +174,8 @@ public final class RestoredLogReceiver {
             case ENTRIES -> {
                 while (in.hasMore()) {
                     Entry entry = EtcdCodec.INSTANCE.entries().decode(in.bytes("entry"));
-                    // Mark the entry as committed, so that housekeeping can evict it from memory.
+                    // Append the entry as committed, because the shared log's background compaction moves only
+                    // committed entries out of memory.
                     stage.log.append(
                             0, new HardState(entry.term(), 0, entry.index()), List.of(stage.agreed.take(entry)));
                 }
@@ -213,7 +220,8 @@ public final class RestoredLogReceiver {
                 reply.failed(ReplyCallbacks.refused("it has been deleted or replaced again"));
                 return;
             }
-            // If this host has no replica, the group has already been moved elsewhere, which counts as success.
+            // Wait for the restored replica to start. If this host no longer has a replica, the group has already moved
+            // to other hosts, and the restore has succeeded too.
             var unused = slot.whenStarted()
                     .thenRun(() -> Optional.ofNullable(slot.status().whyStopped())
                             .ifPresentOrElse(

@@ -19,12 +19,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The profiles that the hosts reported at about the same time.
+ * The information for replica placement, such as zones and capacity, that the hosts reported at about the same time.
  *
  * @param members the IDs of all hosts, whether or not they vote
- * @param profiles the profiles by host ID, without unreachable hosts
+ * @param profiles each host's report, by host ID; unreachable hosts are missing
  * @param zones the last known zone of each host, including unreachable ones
- * @param older the hosts that are running but sent no profile, because their version does not support placement
+ * @param older the hosts that are running but sent no report, because their version does not support placement
  */
 public record HostPlacementInfoSet(
         List<Long> members, Map<Long, HostPlacementInfo> profiles, Map<Long, String> zones, Set<Long> older) {
@@ -48,8 +48,8 @@ public record HostPlacementInfoSet(
     }
 
     /**
-     * Returns the progress of a group's move, or null if there is no move, or its target already votes or has not
-     * reported.
+     * Returns the progress of the replica that is being moved to a new host. Returns null if the group has no move in
+     * progress, if the new replica is already a voter, or if its host has not reported.
      */
     public HostResourceReport.@Nullable Arrival arrivalOf(CatalogueGroupRecord row) {
         return figuresOf(row.target()).arrivals().get(row.id());
@@ -121,8 +121,8 @@ public record HostPlacementInfoSet(
     }
 
     /**
-     * Returns whether a host may be able to take a replica later: it is unreachable, or it has capacity and only lacks
-     * the type.
+     * Returns whether a host may be able to take a replica of the given group type later. This is true if the host is
+     * unreachable, or if it has capacity but has not registered the group type.
      */
     boolean mayTakeLater(long host, String type) {
         HostPlacementInfo profile = profiles.get(host);
@@ -158,7 +158,10 @@ public record HostPlacementInfoSet(
         return profile.shortage().isEmpty() ? null : MemberIds.nameOf(host) + " has no room: " + profile.shortage();
     }
 
-    /** Returns each host's declaration of the given name, by host ID. */
+    /**
+     * Returns the hosts' declarations of the group with the given name, by host ID. Hosts that do not declare the group
+     * are omitted.
+     */
     public SortedMap<Long, GroupDeclaration> declarers(String name) {
         SortedMap<Long, GroupDeclaration> found = new TreeMap<>();
         profiles.forEach((host, profile) -> profile.declarations().stream()

@@ -17,11 +17,16 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Builds the placement status for operators from the catalogue, the hosts' profiles and the plan. */
+/**
+ * Builds the report that shows operators which hosts run each group. It combines the catalogue, the information that
+ * the hosts have reported, and the planned replica moves.
+ */
 public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet survey, PlacementPlan plan) {
     /**
-     * Returns the placement status. The messages in {@code doubts} are listed first among the reasons why groups are
-     * not placed as they should be.
+     * Returns the placement status.
+     *
+     * @param doubts additional reasons why groups are not placed as intended, which are listed before the reasons that
+     *     this class finds
      */
     public PlacementStatus status(List<String> doubts, Function<CatalogueGroupRecord, Duration> ageOfMove) {
         FailedReplicaMoveIndex failures = new FailedReplicaMoveIndex(survey);
@@ -154,7 +159,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
                 row.name(), assignment == null ? 0 : assignment.replicas(), row.hosts(), survey.leaderOf(row));
     }
 
-    /** Returns the planned moves, without the steps that change no hosts. */
+    /** Returns the planned replica moves. Steps of the plan that leave a group on the same hosts are omitted. */
     private List<PlacementStatus.Move> planned() {
         return Stream.concat(plan.due().stream(), plan.later().stream())
                 .filter(step -> !step.layout().hosts().equals(step.expected().hosts(false)))

@@ -63,15 +63,16 @@ final class HostClientLeaderLocator extends HostedLeaderLocator {
             return null;
         } else if (task instanceof DeliverMessagesTask deliver
                 && deliver.delivery().recipientCluster() != row.clusterId()) {
-            // Refuse the messages here on the sending side, because an older receiving host (format level 7) would not
-            // notice that the recipient has been replaced.
+            // The recipient group has been replaced by another group with the same name. Check this on the sending
+            // side, because a receiving host of an older version (format level 7) would not notice.
             attempt.giveUp(ReplyCallbacks.refused("the recipient has been replaced"));
             return null;
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
-            // Send the task to the local replica in encoded form, as a remote client would. Some tasks cannot run
-            // otherwise, and a built-in service such as the store must check each command.
+            // Encode the task and send it to the local replica, as a remote client would. A REQUIRE_VERSION task can
+            // run only after it has been decoded. A built-in service, such as the store, needs this path in order to
+            // check each command.
             return toHost(ownHost, peers.local(), row, true);
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
@@ -79,8 +80,8 @@ final class HostClientLeaderLocator extends HostedLeaderLocator {
     }
 
     /**
-     * Returns whether a task must always be sent encoded, because it gets its leader-side dependencies only when it is
-     * decoded.
+     * Returns whether a task must be encoded and decoded even if the leader is in this process. Such a task needs
+     * objects from the leader, and receives them only when the leader decodes it.
      */
     private static boolean isAlwaysEncoded(LeaderTask<?> task) {
         return task instanceof QueryTask<?>

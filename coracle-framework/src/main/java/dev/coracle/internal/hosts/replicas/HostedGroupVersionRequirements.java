@@ -13,8 +13,8 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * The version requirements of a hosted group. The root group's required version applies to all groups, and the
- * catalogue determines whether a group's state machines are on disk.
+ * The version requirements of a group that runs on hosts. Such a group has no required version of its own, and uses
+ * that of the root group. Whether its state machines are on disk is fixed in the catalogue.
  *
  * @param rootGate raises the root group's required version
  */
@@ -31,8 +31,8 @@ record HostedGroupVersionRequirements(CompatibilityVersion own, GroupVersions ho
     }
 
     /**
-     * Returns true. The other members' versions matter only if on-disk and in-memory state machines can be mixed, which
-     * never happens in a hosted group.
+     * Always returns true, because a hosted group need not wait for its voters to report their versions. The reports
+     * are needed only to detect a mix of on-disk and in-memory state machines, which a hosted group never has.
      */
     @Override
     public boolean isMajorityKnown() {
@@ -45,8 +45,8 @@ record HostedGroupVersionRequirements(CompatibilityVersion own, GroupVersions ho
     }
 
     /**
-     * Runs {@code send} if all hosts support the needed version, and otherwise fails the reply. No check is made if the
-     * version is so old that every host supports it.
+     * Runs {@code send} if all hosts support the version {@code needed}, and otherwise fails the reply. The check is
+     * skipped if even the oldest host release supports that version.
      */
     @Override
     public void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {

@@ -28,11 +28,15 @@ sealed interface ReplicaSlotState {
     record Starting(CatalogueReplicaRecord placed) implements ReplicaSlotState {}
 
     /**
-     * The replica cannot start. It is tried again only on a restart, or when the catalogue places another replica here.
+     * The replica cannot start. The host tries again only if the replica is restarted, or if the catalogue assigns a
+     * different replica of the group to this host.
      */
     record Refused(@Nullable CatalogueReplicaRecord placed, String problem) implements ReplicaSlotState {}
 
-    /** An arriving replica was aborted, and waits for its move to be undone. See {@link IncomingReplicaCapacityGuard}. */
+    /**
+     * The replica was being moved to this host, but was aborted because it would have filled the heap or the disk. It
+     * stays in this state until the move is undone. See {@link IncomingReplicaCapacityGuard}.
+     */
     record GivenUp(CatalogueReplicaRecord placed, String problem) implements ReplicaSlotState {}
 
     /**
@@ -45,7 +49,9 @@ sealed interface ReplicaSlotState {
             StartedReplica started,
             @Nullable String problem) implements ReplicaSlotState {}
 
-    /** Returns the replica that this slot's files belong to, or null if there is none. */
+    /**
+     * Returns the catalogue's record of the replica whose files are on this host, or null if there is no such replica.
+     */
     default @Nullable CatalogueReplicaRecord placed() {
         return null;
     }

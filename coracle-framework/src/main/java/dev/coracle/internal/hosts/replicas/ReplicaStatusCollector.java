@@ -46,8 +46,9 @@ public final class ReplicaStatusCollector {
                         samples.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> samples.stream().map(CompletableFuture::join).toList());
         if (!all.isDone()) {
-            // Enforce the deadline with a timer, since a hanging event loop never fails its requests. The reference is
-            // cleared on completion, so that the timer does not keep the samples in memory.
+            // Enforce the deadline with a timer, because a replica whose event loop hangs never responds or reports a
+            // timeout. The timer's action is replaced by a no-op once all replicas have responded, so that the pending
+            // timer does not keep the results in memory.
             AtomicReference<Runnable> giveUp = new AtomicReference<>(() -> {
                 for (int i = 0; i < slots.size(); i++) {
                     samples.get(i).complete(unanswered(slots.get(i), "no answer in time"));

@@ -12,13 +12,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps a group's client sessions within its share of the host's heap. Sessions are replicated state, so a replica
- * cannot drop one on its own: the leader proposes to close the least recently used ones.
+ * Limits the memory of a group's client sessions to the group's share of the host's heap. Sessions are replicated
+ * state, so a replica cannot drop a session on its own. Instead, the leader proposes to close the least recently used
+ * sessions.
  */
 final class SessionTrimmer {
     /**
-     * The heap that a group's client sessions may always use, regardless of other groups. It is enough for a few
-     * hundred sessions, or for one cached result of the maximum size.
+     * The number of heap bytes that a group's client sessions may always use, however much other groups use. It is
+     * enough for a few hundred sessions, or for one cached result of the maximum size.
      */
     private static final long GUARANTEED_BYTES = 2L * ClientSessionTable.MAX_RESULT_BYTES;
 
@@ -42,9 +43,9 @@ final class SessionTrimmer {
     }
 
     /**
-     * Updates the group's share of the host's memory budget after its sessions have changed. If the sessions exceed
-     * that share, proposes to close some of them. A failed proposal is retried at the next change. Called on the
-     * applier thread.
+     * Charges the current size of the group's sessions to the host's memory budget. If the sessions exceed the group's
+     * share of that budget, the leader proposes to close some of them. A failed proposal is retried at the next call.
+     * Called on the applier thread whenever the sessions have changed.
      */
     void onChange(ClientSessionTable sessions) {
         long bytes = sessions.heapBytes();

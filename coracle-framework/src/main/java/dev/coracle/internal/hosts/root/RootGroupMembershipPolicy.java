@@ -25,9 +25,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership rules for the leader of the root group. A host may be removed only after every hosted group has
- * removed its replica from that host. This is required because the root group's check that a majority remains covers
- * only the root group, so each hosted group must make its own check.
+ * The rules for membership changes of the root group, whose members are the hosts. A host may be removed only after
+ * every other group has removed its replica from that host. This way, each group checks for itself that it keeps a
+ * majority. The root group's own check says nothing about the other groups.
  */
 public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
     /**
@@ -49,8 +49,8 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
     }
 
     /**
-     * Returns the timeout for removing a host. It grows with the number of groups, since each changes its members twice
-     * and may have to move its leader.
+     * Returns the timeout for removing a host. The timeout grows with the number of groups, because each group needs
+     * two membership changes and possibly a leadership transfer.
      */
     public static Duration removalTimeout(Duration requestTimeout, int groups) {
         return requestTimeout.compareTo(PendingRequestTracker.MAX_TIMEOUT) > 0
@@ -129,7 +129,7 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
         }
     }
 
-    /** Waits until some hosts have no replicas left, checking at each change of the catalogue. */
+    /** Waits until the given hosts have no replicas left. The condition is checked each time the catalogue changes. */
     private final class Release implements Runnable {
         private final List<Long> hosts;
         private final Reply<VoidResult> reply;

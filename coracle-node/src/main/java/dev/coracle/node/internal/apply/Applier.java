@@ -48,7 +48,10 @@ public final class Applier extends ApplicationAgent {
 
     /** Notifies the event loop that tasks have finished, and passes it the applied index. */
     private final LongConsumer onDone;
-    /** Creates the {@code RestoreException} for a snapshot that cannot be restored; its constructor is not public. */
+    /**
+     * A factory for the {@code RestoreException} that is thrown if a snapshot cannot be restored. A factory is needed
+     * because that exception's constructor is not public.
+     */
     private final BiFunction<SnapshotMetadata, Exception, StorageException> restoreFailure;
 
     private final ApplierActivity activity;

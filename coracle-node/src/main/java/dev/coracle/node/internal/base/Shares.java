@@ -32,9 +32,9 @@ public final class Shares {
             woken.set(true);
             wakeLoop.run();
         };
-        // Make the first three budgets large enough for many entries of the maximum size. A group can hold that memory
-        // indefinitely, if its state machine hangs or it has lost its quorum. Memory in the other budgets is always
-        // released eventually.
+        // The uncommitted, requests and applying budgets must have room for many entries of the maximum size. This is
+        // because one group can keep memory from these budgets indefinitely, if its state machine hangs or it has lost
+        // its quorum. Memory from the other budgets is always released eventually.
         uncommitted = budgets.uncommitted().open(settings.largestEntryBytes());
         requests = budgets.requests().open(settings.largestEntryBytes());
         applying = budgets.applying().open(settings.largestEntryBytes(), wake);

@@ -85,7 +85,10 @@ public final class Health {
         }
     }
 
-    /** Checks whether the current state machine call has lasted for at least two ticks. */
+    /**
+     * Returns whether a call into the state machine is in progress and has lasted for at least two ticks of the Raft
+     * timer.
+     */
     public boolean isInLongCall() {
         return stalledTicks > 1 && activity.isInCall();
     }
@@ -116,7 +119,10 @@ public final class Health {
         return applierHangs() ? applierText() : null;
     }
 
-    /** Returns why the node cannot serve requests as a leader, or null if it can. */
+    /**
+     * Describes the fault that would keep this node from serving requests as a leader: a hung disk, a hung state
+     * machine or a full disk. Returns null if there is no such fault.
+     */
     @Nullable
     public String servingFault() {
         String hanging = hangDescription();

@@ -52,8 +52,9 @@ final class RequestDispatcher {
     }
 
     /**
-     * Starts the waiting requests if a leader is known. Some proposals may keep waiting, because too many disk writes
-     * are unfinished, or because one call proposes only as many commands as fit into one append message.
+     * Starts the waiting requests if a leader is known. Some proposals may keep waiting, for two reasons. Too many disk
+     * writes may be unfinished. Also, one call of this method proposes only as many commands as fit into one append
+     * message.
      *
      * @param room whether the queue of disk writes had room when this iteration of the event loop began
      * @return the number of requests that were removed from the waiting queues
@@ -76,8 +77,8 @@ final class RequestDispatcher {
     }
 
     private int proposeWaiting() {
-        // While this leader is trying to hand over to another voter, proposals wait for the outcome. If the disk is
-        // full they do not wait, since they will be refused anyway.
+        // Delay proposals while this leader is offering its leadership to another voter. If the disk is full, do not
+        // delay them, because they will be refused anyway.
         boolean held = handover.isOffering() && store.hasSpace();
         return proposer.proposeWaiting(nodeState.leader(), writes.hasRoomForEntries() && !held);
     }

@@ -72,12 +72,12 @@ public final class Inbox implements Transport.Inbound {
     private final AtomicLong refused = new AtomicLong();
 
     /**
-     * The transport's latest "unreachable" report for each peer. The next field holds the latest result of a snapshot
-     * transfer to each peer.
+     * The transport's latest report that a peer is unreachable, by peer ID. Likewise, {@code snapshotStatus} holds the
+     * latest result of a snapshot transfer to each peer.
      *
-     * <p>These reports bypass the bounded message queue, because losing one could stall replication. For example, a
-     * leader sends a peer no entries until it learns how the snapshot transfer ended. The maps are sorted so that
-     * simulations are deterministic.
+     * <p>Both kinds of report bypass the bounded message queue, because losing a report could stall replication. For
+     * example, a leader sends a peer no entries until it learns how the snapshot transfer ended. Both maps are sorted
+     * so that simulations are deterministic.
      */
     private final ConcurrentSkipListMap<Long, Message> unreachable = new ConcurrentSkipListMap<>();
 

@@ -232,8 +232,8 @@ public final class SnapshotCoordinator {
             if (fault == null) {
                 handToSnapshotWriter(new SnapshotWork.Verify(newest));
             } else {
-                // The state machine reports that its snapshots cannot be sent, and that a new snapshot would not help.
-                // So skip the verification, and fail the waiting snapshot requests.
+                // The state machine reports a fault that prevents sending any snapshot, even a new one. Checking that
+                // the newest snapshot is readable would be pointless, so fail the waiting snapshot requests instead.
                 endSnapshot(fault, newest);
             }
         } else if (due) {

@@ -33,8 +33,9 @@ public final class SnapshotSchedule {
     private final long everyEntries;
 
     /**
-     * The number of entries that triggers a snapshot once the previous snapshot is {@link #HOSTED_PAUSE_NANOS} old.
-     * Until then, {@link #everyEntries} applies.
+     * The number of new entries that triggers a snapshot if the previous snapshot is at least
+     * {@link #HOSTED_PAUSE_NANOS} old. If the previous snapshot is more recent, the threshold is {@link #everyEntries}
+     * instead.
      */
     private final long entriesAfterPause;
 
@@ -143,8 +144,8 @@ public final class SnapshotSchedule {
         boolean intervalElapsed = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
         boolean pauseOver = nowNanos - sinceNanos >= HOSTED_PAUSE_NANOS;
         long entries = pauseOver ? entriesAfterPause : everyEntries;
-        // Do not let low disk space trigger a snapshot until the new entries are as large as the last snapshot, because
-        // it would not save any space before then.
+        // Low disk space lowers the size of new entries that triggers a snapshot. Do not lower it below the size of the
+        // last snapshot, because replacing fewer bytes of entries with a snapshot would save no space.
         long bytes = pauseOver ? Math.min(everyBytes, Math.max(allowance.afterSnapshot(), writtenBytes)) : everyBytes;
         boolean limitReached = (entriesSince >= entries && (exactEntries || hasGrown()))
                 || (bytesSince >= bytes && (exactBytes || hasGrown()));

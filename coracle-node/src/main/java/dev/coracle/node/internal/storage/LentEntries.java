@@ -31,12 +31,15 @@ public final class LentEntries {
     private final long largestEntryBytes;
     private final int electionTicks;
 
-    // The batches of entries that are currently charged to a memory budget, oldest first. "applying" holds those for
-    // the state machine, and "sent" those for followers.
+    // The batches of entries that are currently charged to a memory budget, oldest first. The batches in "applying" are
+    // waiting to be applied. The batches in "sent" are waiting for a follower's acknowledgement.
     private final ArrayDeque<Page> applying = new ArrayDeque<>();
     private final ArrayDeque<Page> sent = new ArrayDeque<>();
 
-    /** The Raft core's requests for entries that were refused because the budget was exhausted, by receiver. */
+    /**
+     * The Raft core's reads of log entries that were deferred because the memory budget was exhausted. The key is the
+     * ID of the follower that needs the entries, or {@code RawNode.APPLY_THREAD}.
+     */
     private final Map<Long, EntryFetch> refused = new LinkedHashMap<>();
 
     /** Whether this node has released any budgeted memory since it last retried the deferred reads. */
@@ -55,16 +58,17 @@ public final class LentEntries {
     }
 
     /**
-     * Returns the maximum size of the entries that one read may return from the cache. A read for the state machine is
-     * limited to half of the available memory budget, to allow for the per-entry object overhead.
+     * Returns the maximum total size of the entries that one read may return from the cache. A read for the state
+     * machine may use only half of the available memory budget. The other half allows for the entries taking more
+     * memory as Java objects than in encoded form.
      */
     long cachedBytes(EntryFetch fetch, long maxSize) {
         return fetch.to() == RawNode.APPLY_THREAD ? Math.min(maxSize, shares.applying.room() / 2) : maxSize;
     }
 
     /**
-     * Tries to reserve budget for cached entries, and returns whether it succeeded. Entries for a follower need no
-     * budget, because they are already in memory.
+     * Tries to reserve memory for entries that were read from the cache, and returns whether it succeeded. Only entries
+     * for the state machine are charged. Sending cached entries to a follower takes no additional memory.
      */
     boolean tryLend(EntryFetch fetch, List<Entry> entries) {
         if (fetch.to() != RawNode.APPLY_THREAD || !shares.areLimited()) {
@@ -92,8 +96,8 @@ public final class LentEntries {
     }
 
     /**
-     * Returns the maximum size of a read's result. A read returns at least one entry, even if that entry exceeds
-     * {@code readBytes}.
+     * Returns the most bytes that a disk read with the limit {@code readBytes} can return. The result may exceed that
+     * limit, because a read always returns at least one entry.
      */
     private long mostOf(long readBytes) {
         return Math.max(readBytes, largestEntryBytes);
@@ -171,8 +175,8 @@ public final class LentEntries {
         while (!applying.isEmpty() && applying.getFirst().lastIndex() <= applied) {
             release(applying.removeFirst());
         }
-        // Retry only if budget was released. A retry makes the Raft core produce output, so retrying in every iteration
-        // would keep the event loop spinning.
+        // Retry the deferred reads only if memory was released. Each retry gives the event loop new work from the Raft
+        // core, so retrying unconditionally would keep the loop spinning.
         boolean mayHaveRoom = shares.takeWoken() || released;
         released = false;
         if (mayHaveRoom && !refused.isEmpty()) {

@@ -156,7 +156,10 @@ final class TomlTable {
                 .find();
     }
 
-    /** Checks whether {@code key} has a value other than the {@code neutral} values, which are given as JSON. */
+    /**
+     * Checks whether {@code key} is present with a value that is not listed in {@code neutral}. The listed values are
+     * written as JSON.
+     */
     boolean hasOtherThan(String key, String... neutral) {
         return has(key) && !List.of(neutral).contains(node.get(key).toString());
     }

@@ -141,7 +141,10 @@ final class ClientSessionPool {
         slots.remove(slot);
     }
 
-    /** Closes the idle sessions. The cluster evicts the others when its session table is full. */
+    /**
+     * Closes the sessions that have no pending commands. The remaining sessions stay open until the cluster evicts them
+     * from its full session table.
+     */
     synchronized CompletableFuture<?> close() {
         return CompletableFuture.allOf(slots.stream()
                 .filter(slot -> slot.pending == 0)

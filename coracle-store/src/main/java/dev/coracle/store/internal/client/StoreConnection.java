@@ -20,8 +20,8 @@ public interface StoreConnection extends AutoCloseable {
     CompletableFuture<StoreResponse> propose(Request.Command command, Duration timeout);
 
     /**
-     * Sends one attempt of a request. If this process has too many writes in flight, the attempt fails with the
-     * retryable refusal {@link StoreRefusalPhrase#STARTING} instead.
+     * Sends one attempt of a request by calling {@code send}, unless this process has too many writes in flight. In
+     * that case, the attempt fails with {@link StoreRefusalPhrase#STARTING}, which makes the caller retry later.
      */
     default CompletableFuture<StoreResponse> pace(Request request, Supplier<CompletableFuture<StoreResponse>> send) {
         return send.get();

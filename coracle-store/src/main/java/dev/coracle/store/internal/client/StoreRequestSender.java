@@ -61,7 +61,8 @@ public final class StoreRequestSender {
     }
 
     /**
-     * Proposes a command in a client session, which retries it as needed and ensures that it is applied at most once.
+     * Proposes a command in a client session. The session retries the command as needed, and ensures that it is applied
+     * at most once.
      */
     public CompletableFuture<StoreResponse> once(Request.Command command, Duration limit) {
         return send(command, limit, timeLeft -> sessions.propose(command, timeLeft));
@@ -177,7 +178,8 @@ public final class StoreRequestSender {
         Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
         scheduler.whenAnswered(
                 sender.send(timeLeft),
-                // Allow extra time, because a session may have to be opened first.
+                // Wait longer than the request's remaining time, because a client session may have to be opened before
+                // the request is sent.
                 timeLeft.get().plus(timeout),
                 (reply, failure) -> {
                     if (failure != null) {

@@ -6,9 +6,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trace of one application call, which may involve several requests and threads. It is the <em>current</em> call of
- * each thread that works on it, and {@link StoreCallbackScheduler} passes it from step to step. The member or client reports each
- * request's leaders and retries to the current call, so background work such as lease renewal starts no traces.
+ * The trace of one call that the application makes to the store. The call may involve several requests and threads.
+ * While a thread works on the call, a thread-local variable holds this object as the thread's <em>current</em> call.
+ * {@link StoreCallbackScheduler} carries the current call over to each callback.
+ *
+ * <p>The member or client adds each request's leaders and retries to the current call's trace. Background work, such as
+ * lease renewal, has no current call and is therefore not traced.
  */
 public final class TracedCall {
     /** The observer to install in the store's member or client. It adds each request to the current call's trace. */
@@ -24,7 +27,10 @@ public final class TracedCall {
 
     private final RequestObserver.Trace trace;
 
-    /** The outcome of the last failed request, which is reported as a retry when the next request starts. */
+    /**
+     * The error of this call's last failed request. If the call sends another request, the trace records a retry with
+     * this error.
+     */
     private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
 
     private volatile boolean ended;

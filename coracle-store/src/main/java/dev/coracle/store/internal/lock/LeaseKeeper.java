@@ -30,7 +30,10 @@ public final class LeaseKeeper {
     /** The delay before a pending renewal is checked again, or a failed one is retried. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The maximum interval between checks of the lease, and between unconfirmed renewals, however long the TTL is. */
+    /**
+     * The maximum interval between checks of the lease, even if its TTL is long. It is also the longest wait for a
+     * renewal's response before another renewal is sent.
+     */
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** The maximum timeout of a renewal, which limits how many renewals can be pending. */
@@ -75,7 +78,7 @@ public final class LeaseKeeper {
                 || newest.isCompletedExceptionally()
                 || (newest.isDone() && !newest.join().isValid())) {
             long sentNanos = scheduler.nanoTime();
-            // Use a session, so that the grant is resent if the leader changes.
+            // Request the lease in a client session, so that the request is safely resent if the leader changes.
             newest = scheduler.map(
                     requests.once(new Request.Grant(0, ttl.toMillis()), halfTtlOr(requests.timeout())),
                     reply -> keep((StoreResponse.OfLease) reply, sentNanos));
@@ -161,11 +164,12 @@ public final class LeaseKeeper {
             if (nowNanos - nextNanos >= 0) {
                 unanswered.add(new Renewal(
                         nowNanos, cluster.propose(new Request.Renew(lease.id), halfTtlOr(MAX_RENEWAL_TIMEOUT))));
-                // Send another renewal soon unless this one is confirmed, since it may have gone to a failed leader.
+                // Schedule another renewal soon, because the one just sent may have gone to a failed leader. A
+                // successful response postpones the next renewal again.
                 nextNanos = nowNanos + Math.min(ttl.toNanos() / TICKS_PER_TTL * 3 / 2, MAX_PAUSE_NANOS);
             }
-            // Check the holds in a separate step, so that an error there cannot stop the renewals. The next tick tries
-            // again.
+            // Verify the held locks in a separate task, so that an exception there cannot stop the lease renewals. The
+            // exception is ignored, because the next tick verifies the locks again.
             scheduler.schedule(this::tendHolds, 0, thrown -> {});
             long delayNanos = Math.min(leftNanos, Math.min(ttl.toNanos() / TICKS_PER_TTL, MAX_PAUSE_NANOS));
             scheduler.schedule(this::tick, unanswered.isEmpty() ? delayNanos : Math.min(delayNanos, RETRY_NANOS));
@@ -180,7 +184,8 @@ public final class LeaseKeeper {
 
         private boolean maybeTake(Renewal renewal) {
             if (!renewal.reply.isDone()) {
-                // Forget a renewal that is still pending after a TTL, which an error in the framework can cause.
+                // Give up on a renewal that is still pending after a whole TTL. Its future may never complete if an
+                // error occurred in the framework.
                 return scheduler.nanoTime() - renewal.sentNanos > ttl.toNanos();
             }
             if (renewal.reply.isCompletedExceptionally()) {
@@ -194,8 +199,8 @@ public final class LeaseKeeper {
                 lease.confirm(renewal.sentNanos);
                 nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
             } else {
-                // The lease has ended, or the cluster was restored from a backup. After a restore, this process's lock
-                // keys may be missing or outdated, so the lease is abandoned in both cases.
+                // Abandon the lease: either it has ended, or the cluster was restored from a backup. A restored cluster
+                // may still have the lease, but this process's lock keys may be missing or outdated there.
                 lease.abandon(ProcessLease.ENDED);
             }
             return true;

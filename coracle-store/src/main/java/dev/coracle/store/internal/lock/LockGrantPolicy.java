@@ -8,9 +8,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Defines the key layout of a lock or a semaphore, and the rule by which a waiter becomes a holder. A waiter puts its
- * key in the range {@link #waiters}. Unless the lock is free, it waits until the range {@link #rivals} has no older
- * key, and then becomes a holder.
+ * Defines which keys represent a lock or a semaphore in the store, and when a waiter acquires it. A waiter joins the
+ * queue by writing its key into the range {@link #waiters}. If the lock is not free, the waiter waits until the range
+ * {@link #rivals} contains no key that is older than its own. The waiter then becomes a holder.
  */
 interface LockGrantPolicy {
     /** Returns the key range of the holders. */
@@ -19,7 +19,10 @@ interface LockGrantPolicy {
     /** Returns the key range of the waiters. */
     Span waiters();
 
-    /** Returns the range of the conflicting keys, behind which a waiter queues. */
+    /**
+     * Returns the key range of the holders and waiters that conflict with a waiter. The waiter must wait until all
+     * older keys in this range are gone.
+     */
     Span rivals();
 
     /** Returns whether several waiters can be admitted together, as readers can. */

@@ -81,7 +81,9 @@ final class LockOwnershipVerifier {
         }
     }
 
-    /** Checks all holds of the lease. May be called from any thread. */
+    /**
+     * Checks that this process still owns each lock that it acquired under the lease. May be called from any thread.
+     */
     CompletableFuture<?> round() {
         List<ProcessLease.Held> holds = lease.holds();
         CompletableFuture<?>[] lanes = new CompletableFuture<?>[READS_AT_ONCE];
@@ -94,7 +96,8 @@ final class LockOwnershipVerifier {
     }
 
     private void check(List<ProcessLease.Held> holds, int from, CompletableFuture<Boolean> lane) {
-        // If there are only waiters, still send one read, to confirm that this process can get current data.
+        // Stop if all held locks have been checked. But if the process holds no lock and is waiting for one, still send
+        // one read. That read confirms that the process can get current data from the store.
         if (from >= holds.size() && (from > 0 || !lease.hasClaims())) {
             lane.complete(true);
             return;
@@ -119,8 +122,9 @@ final class LockOwnershipVerifier {
 
     private void onRead(List<ProcessLease.Held> batch, List<Result> results) {
         boolean named = ((Result.Get) results.get(batch.size())).count() > 0;
-        // Report the process's name key as missing only if it holds a lock. The name key is written with the first lock
-        // key, which a waiter may not have written yet.
+        // Report that the key with this process's name is missing only if the process holds a lock. That key is written
+        // together with the process's first lock key. A process that is only waiting may not have written either key
+        // yet.
         if (!named && !batch.isEmpty()) {
             lease.presence.onMissing();
         }
@@ -132,8 +136,8 @@ final class LockOwnershipVerifier {
                     .isPresent();
             if (!exists) {
                 held.claim().lost.complete(named ? GONE : "its key was deleted, or its lease has ended");
-                // Delete the key although it was missing, because somebody may have recreated it, which would block the
-                // lock.
+                // The original lock key is gone, but somebody may have recreated a key with the same name. Delete any
+                // such key, because it would block the lock.
                 var unused = held.claim().withdraw();
             }
         }

@@ -40,17 +40,20 @@ public final class ReadEvaluator {
         this.pageBytes = pageBytes;
     }
 
-    /** Returns a reader for a reply that may have to be sent to another process as one message. */
+    /** Returns an evaluator whose reply must be small enough to be sent to another process as one message. */
     public static ReadEvaluator bounded() {
         return new ReadEvaluator(MAX_RESULT_BYTES, Long.MAX_VALUE);
     }
 
-    /** Returns a reader for a reply that stays in this process, with the given size limit. */
+    /**
+     * Returns an evaluator whose reply may have up to {@code maxResultBytes} bytes. Used for replies that stay in this
+     * process.
+     */
     public static ReadEvaluator local(long maxResultBytes) {
         return new ReadEvaluator(maxResultBytes, Long.MAX_VALUE);
     }
 
-    /** Returns a reader for a read in key order that stops after one page. */
+    /** Returns an evaluator that reads keys in order, and stops once it has collected one page of results. */
     public static ReadEvaluator paged() {
         return new ReadEvaluator(MAX_RESULT_BYTES, PAGE_BYTES);
     }
@@ -132,8 +135,9 @@ public final class ReadEvaluator {
             case VALUE -> Comparator.comparing(KeyValue::value, Span.ORDER);
         };
         Comparator<KeyValue> order = get.descending() ? ascending.reversed() : ascending;
-        // Skip the full sort only if the request cannot exceed its limit on examined keys. Otherwise the order in which
-        // keys are examined could change which refusal is reported.
+        // Use the faster partial sort only if the request cannot exceed its limit on examined keys. The partial sort
+        // examines keys in a different order, so a request that exceeds a limit could otherwise fail with a different
+        // error than after a full sort.
         if (get.limit() > 0 && get.limit() < span.size() && visits + span.size() <= MAX_VISITS) {
             return firstPassing(span, get, order.thenComparing(KeyValue::key, Span.ORDER));
         }
@@ -144,9 +148,10 @@ public final class ReadEvaluator {
     }
 
     /**
-     * Returns the first {@code limit + 1} entries that pass the filters, without sorting the rest. This case is
-     * optimized because etcd's clients read a lock's queue this way whenever the lock changes hands. Filtered-out
-     * entries count toward the limit on examined keys just as they would after a full sort.
+     * Returns the first {@code limit + 1} entries that pass the request's filters, without sorting the remaining
+     * entries. This optimization exists because etcd's clients make such a request for a lock's queue whenever the lock
+     * gets a new holder. Entries that the filters reject still count toward the limit on examined keys, exactly as with
+     * a full sort.
      */
     private List<KeyValue> firstPassing(Collection<KeyValue> span, Op.Get get, Comparator<KeyValue> order) {
         PriorityQueue<KeyValue> lastFirst = new PriorityQueue<>(order.reversed());
@@ -178,7 +183,10 @@ public final class ReadEvaluator {
                 entry.lease());
     }
 
-    /** Charges an entry against the reply's size limit, and returns the entry. */
+    /**
+     * Adds an entry's size to the size of the reply, and returns the entry. Throws if the reply then exceeds its size
+     * limit.
+     */
     KeyValue returned(KeyValue entry) {
         charge(replyBytes(entry));
         return entry;

@@ -144,11 +144,11 @@ public record StoreState(
 
     /** How a transaction changes the heap usage of the current keys and leases, {@link #live}. */
     public enum Growth {
-        /** No key grows. */
+        /** The transaction does not increase the heap usage of any key. */
         NONE,
-        /** Some keys grow, but others shrink by at least as much. */
+        /** The transaction increases the heap usage of some keys, but frees at least as much elsewhere. */
         TRADED,
-        /** The total usage grows. */
+        /** The transaction increases the total heap usage. */
         NET
     }
 

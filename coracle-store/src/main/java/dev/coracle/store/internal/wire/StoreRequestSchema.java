@@ -28,10 +28,10 @@ final class StoreRequestSchema {
     static final int ANY = Integer.MAX_VALUE;
 
     /**
-     * The values that a field may have from a given format level on. A later level extends a field by adding another
-     * {@code Field} with the same number.
+     * The definition of a protobuf field, valid from the format version {@code level} on. If a later version allows
+     * more values for the field, it adds another {@code Field} with the same field number.
      *
-     * @param most the maximum number of occurrences, counting each packed number
+     * @param most how often the field may occur in a message; each element of a packed list counts as one occurrence
      * @param constants the number of constants if the field is an enum, and otherwise 0
      * @param message the name of the nested message, or null if the field is not a message
      */
@@ -61,8 +61,9 @@ final class StoreRequestSchema {
     /**
      * The result of scanning a request.
      *
-     * @param level the highest format level among the known fields
-     * @param unknown a description of the first field or value that no level has, or null if all are known
+     * @param level the lowest format version that supports all recognized fields of the request
+     * @param unknown a description of the first field or value that no known format version defines, or null if there
+     *     is none
      */
     record Found(int level, @Nullable String unknown) {}
 
@@ -95,7 +96,8 @@ final class StoreRequestSchema {
     }
 
     /**
-     * The first declaration of a field number in a message.
+     * An entry in a message's table of fields by field number. If several format versions declare the same number, the
+     * entry holds the first declaration.
      *
      * @param position the declaration's index in the message's list of fields
      */
@@ -163,7 +165,10 @@ final class StoreRequestSchema {
 
     /** One scan of one request. It extends {@code Codec} only to get access to a protobuf reader. */
     private static final class Scan extends Codec<Boolean> {
-        /** The message type that the next call of {@link #read} scans. */
+        /**
+         * The type of the protobuf message that {@link #read} will scan next. It is a field because {@code read} cannot
+         * take an extra parameter.
+         */
         private Message next;
 
         private int depth;

@@ -55,7 +55,7 @@ final class RegisterModel implements Model<String, Object, String> {
     public Predicate<String> viable(List<String> outputs) {
         String longest = "";
         for (String output : outputs) {
-            // A correct member never answers with null, but a member with a bug may.
+            // Check for null, because a member with a bug may return a null output.
             if (output != null && output.startsWith(COMMA) && output.length() > longest.length()) {
                 longest = output + COMMA;
             }
@@ -68,7 +68,8 @@ final class RegisterModel implements Model<String, Object, String> {
     public Set<String> onlyIn(Object input, String output) {
         String[] words = words(input);
         return switch (words[0]) {
-            // A "get" can only have run in the state that it returned. A null answer is a bug, and matches no state.
+            // A "get" can have run only while the register held the value that the "get" returned. A null output
+            // indicates a bug. It becomes the string "null", which matches no value.
             case "get" -> Set.of(String.valueOf(output));
             case "cas" -> "no".equals(output) ? Set.of() : Set.of(words[2]);
             default -> Set.of();

@@ -153,8 +153,9 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
     }
 
     /**
-     * Starts the first host of a cluster that was restored from backups. That cluster has its own ids, keys and terms, so the
-     * checkers forget those of the old one, whose hosts must all have ended.
+     * Starts the first host of a cluster that was restored from backups. All hosts of the old cluster must have
+     * stopped. The restored cluster has new IDs, replica keys and terms, so this method resets what the invariant
+     * checkers know about the old cluster.
      */
     public void startRestored(int host) {
         catalogueChecker = new CatalogueChecker(processes::violated);
@@ -166,7 +167,8 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
 
     private void start(int number, UnaryOperator<RaftHostBuilder> mode) {
         Host machine = processes.host(number);
-        // Synchronize the wall clocks, because a group may get timestamps from hosts that have no replica of it.
+        // Set the host's wall clock to the true time. The hosts' clocks must agree, because a group may get timestamps
+        // even from hosts that have no replica of that group.
         machine.synchronizeCalendar();
         RaftHostProcess process = new RaftHostProcess(boot(number), startedIds);
         running.put(number, process);

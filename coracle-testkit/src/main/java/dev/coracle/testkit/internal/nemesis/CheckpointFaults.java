@@ -211,8 +211,9 @@ public final class CheckpointFaults {
     }
 
     /**
-     * Schedules {@code action} to run while a member writes or reads a checkpoint on {@code disk}. {@code operation} is
-     * the number of disk operations to let pass first, counted from the next access to a checkpoint file.
+     * Schedules {@code action} to run while the member on {@code host} writes or reads a checkpoint. Disk operations
+     * are counted from the next access to a checkpoint file. The action runs after {@code operation} of them have
+     * passed.
      */
     private void atOperation(int host, int operation, Runnable action) {
         Path checkpoints = MemberFiles.checkpoints(cluster.directory(host));

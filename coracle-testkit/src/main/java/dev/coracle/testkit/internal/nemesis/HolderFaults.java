@@ -107,8 +107,8 @@ public final class HolderFaults {
     }
 
     /**
-     * Blocks a follower's disk for longer than a lease TTL, and often long enough that the follower's process falls
-     * back to asking the leader.
+     * Makes a follower's disk hang for longer than the TTL of a store lease. The hang often lasts so long that the
+     * follower's process stops waiting for its own member, and asks the leader instead.
      */
     private void stallFollower(SplittableRandom random) {
         int host = random.nextInt(processes.hosts());

@@ -219,8 +219,9 @@ public final class MemberFaults {
     }
 
     /**
-     * Asks the leader to promote or demote the members on {@code hosts}, all in one configuration change. The request
-     * uses Coracle's compatibility RPC for the Raft library raftify. Hosts do not serve that, and are asked by a client.
+     * Asks the leader to promote or demote the members on {@code hosts}, all in one configuration change. For
+     * standalone members, the request uses the RPC that Coracle offers for compatibility with the Raft library raftify.
+     * A {@code RaftHost} does not serve that RPC, so it gets the request through an admin client instead.
      */
     private boolean change(List<Integer> hosts, ConfChangeType type, CompletableFuture<Boolean> done) {
         List<String> addresses = new ArrayList<>();

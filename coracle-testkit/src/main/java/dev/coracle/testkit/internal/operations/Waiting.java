@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Provides the operator's waits and retries, in simulated or real time. */
+/** Lets the test's simulated operator wait for conditions and retry calls. Works in both simulated and real time. */
 final class Waiting implements AutoCloseable {
     private static final int PATIENCE_TICKS = 6_000;
     private static final int RETRY_TICKS = 5;

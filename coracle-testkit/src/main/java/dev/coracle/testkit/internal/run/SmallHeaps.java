@@ -73,14 +73,14 @@ final class SmallHeaps {
     private long limitBytes;
 
     /**
-     * The highest limit on the size of the stored data that any leader has used recently. Each attempt to lower
-     * {@code limitBytes} starts the measurement anew.
+     * The highest limit on the size of the stored data that any leader has used since the latest attempt to lower
+     * {@code limitBytes} began.
      */
     private long recentLimitBytes;
 
     /**
-     * Counts the elections and the attempts to lower {@code limitBytes}. An attempt is ignored if this count changes
-     * before the attempt completes.
+     * A counter that detects outdated attempts to lower {@code limitBytes}. Each new attempt and each election
+     * increments it. An attempt is ignored if the counter changes before the attempt completes.
      */
     private int writes;
 
@@ -160,9 +160,10 @@ final class SmallHeaps {
     }
 
     /**
-     * Periodically lowers the limit that this class checks the data size against, to match the leader's current limit.
-     * Commands accepted under a higher limit may still be pending, so this method first waits for an empty write to
-     * succeed. The limit is never lowered below the size of the data already stored.
+     * Lowers {@code limitBytes}, the checked limit on the size of the stored data, to the limit that the leader
+     * currently uses. Called periodically. Commands that were accepted under a higher limit may still be pending. To
+     * wait for them, this method first sends an empty write, and lowers the limit only when that write succeeds. The
+     * limit is never lowered below the size of the data already stored.
      */
     private void lowerLimit() {
         int leader = cluster.leader();
@@ -201,12 +202,14 @@ final class SmallHeaps {
             // had larger heaps, so that data may exceed the current size limit without being a violation.
             limitBytes = Math.max(limitBytes, usedBytes);
         }
-        // Concurrent writes may exceed the size limit by the leader's budget for pending writes, plus one last write.
-        // The budget is 2/7 of the limit (2/32 versus 7/32 of the heap). Divide by 3, because each write counts against
-        // the budget with three times its size.
-        // Locks may then add 1/128 of the heap, and the same budget for those that are pending.
+        // Compute how far the data may legitimately exceed the size limit, which is 7/32 of the heap. The leader admits
+        // pending writes up to a budget of 2/32 of the heap, which is 2/7 of the limit. Each write counts three times
+        // its size against that budget, so divide by 3. The budget is added twice: once for ordinary writes, and once
+        // for writes that acquire locks. Locks may also use an extra 1/128 of the heap, which is 1/28 of the limit.
+        // Finally, allow for one more write.
         long slack = 2 * (limitBytes / 7 * 2 / 3) + limitBytes / 28 + LARGEST_WRITE_BYTES;
-        // A recovered cluster first replays commands that the old cluster accepted, and takes no new ones meanwhile.
+        // Check the size only while the leader accepts new writes. Before that, a recovered cluster may be replaying
+        // commands that the old cluster accepted under a different limit.
         boolean takesWrites =
                 cluster.leader() >= 0 && stores.machine(cluster.leader()).isReady();
         if (takesWrites && usedBytes > before && usedBytes > limitBytes + slack) {

@@ -33,7 +33,8 @@ final class User {
 
     /**
      * Identifies the cluster on which this thread's operation began. Restoring the store to an older state creates a
-     * new cluster with a new {@link Generation}. A restore during the operation does not change this field.
+     * new cluster, with a new {@link Generation}. If that happens during the operation, this field still refers to the
+     * old cluster.
      */
     final Generation generation;
 

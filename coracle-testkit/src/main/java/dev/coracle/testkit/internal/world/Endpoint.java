@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The network endpoint of one simulated process. It manages the links to peers, performs handshakes, and sends and
- * receives the frames that carry its groups' messages. A standalone member has one group, and a host attaches more.
+ * receives Raft messages in frames. It serves one Raft group for a standalone member, and several for a host.
  */
 final class Endpoint {
     /** The interval at which a member repeats its handshake with each peer, as if their connection had broken. */
@@ -355,9 +355,9 @@ final class Endpoint {
                 binding.incarnation(),
                 to,
                 advertised,
-                // The receiver uses the sender's recent startups to detect a copied data directory. Omit them if
-                // the sender's process has ended: on a real network, a frame still in flight would need no new
-                // handshake.
+                // The receiver uses the IDs of the sender's recent starts to detect that the sender runs from a copied
+                // data directory. Omit the IDs if the sender's process has ended. On a real network, a frame that is
+                // still in flight would arrive without a new handshake, so the receiver would not check them.
                 process.hasEnded() ? List.of() : starts,
                 binding.admission().clusterName(),
                 binding.admission().clusterKind());
@@ -375,8 +375,8 @@ final class Endpoint {
         if (refusedBy.put(to, verdict.code()) != verdict.code()) {
             Verdict refusal = verdict;
             process.after(network.delay(), () -> {
-                // Mark the peer as disconnected: on a real link, a refusal closes the connection, and only a new one
-                // can be accepted.
+                // If the peer still refuses, mark it as disconnected. This imitates a real network, where a refusal
+                // closes the connection and the member has to connect again.
                 if (refusedBy.get(to) == refusal.code()) {
                     connected.remove(to, true);
                     binding.listener().refused(to, refusal.code(), refusal.text());

@@ -52,7 +52,7 @@ public final class Host {
      */
     private long slowMachineNanos;
 
-    /** Whether the groups on this machine behave as they do when the CPU is overloaded. */
+    /** Whether this machine simulates an overloaded CPU for the Raft groups that run on it. */
     private boolean overloaded;
 
     /** The only hosted group that a slow or hanging state machine fault affects; null if it affects all groups. */
@@ -216,8 +216,8 @@ public final class Host {
     }
 
     /**
-     * Completes a power cut that struck while the process {@code stepped} was running code: ends the process and
-     * crashes the disk. Called each time a simulated thread of the process has done a piece of work.
+     * Called each time a simulated thread of the process {@code stepped} has done a piece of work. If the power failed
+     * during that work, this method ends the process and crashes the disk.
      */
     void afterTurn(SimProcess stepped) {
         if (powerIsOff && stepped == process) {

@@ -26,7 +26,10 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private static final AtomicReferenceFieldUpdater<IncomingRequest, @Nullable RequestShare> SHARE =
             AtomicReferenceFieldUpdater.newUpdater(IncomingRequest.class, RequestShare.class, "share");
 
-    /** A response up to this size needs no more memory than the error that would replace it, so it is always sent. */
+    /**
+     * The maximum size of a response that is sent without counting against the memory limit for responses. Refusing
+     * such a small response would save nothing, because the error would need as much memory.
+     */
     private static final int UNCOUNTED_BYTES = 256;
 
     /** The maximum size of a request that is kept in memory for a retry. Larger requests cannot be retried. */
@@ -59,18 +62,19 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     private final int maxResponseBytes;
     private final RequestDispatcher.Outcome outcome;
 
-    /** 1 once the request has been completed. */
+    /** 1 if the request has been completed, and 0 otherwise. */
     private volatile int ended;
 
     /**
-     * The per-group quota to which this request's {@link #shareBytes} are charged, or null if there is none. The thread
-     * that sets this field to null must return those bytes to the quota.
+     * The quota of the Raft group that this request is for, or null if none is charged. The request holds
+     * {@link #shareBytes} bytes of the quota. The thread that sets this field to null must release those bytes.
      */
     private volatile @Nullable RequestShare share;
 
     private int shareBytes;
 
-    // Written before the handler passes the request to another thread.
+    // The request's bytes, kept for a retry; null if the request is too large. The field need not be volatile, because
+    // it is written before the handler passes the request to another thread.
     private byte @Nullable [] retained;
     private boolean reserved;
 
@@ -127,7 +131,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
 
     @Override
     public boolean admit(RequestShare newShare, int bytes) {
-        // Release the previous attempt's share first, so that a retry is not counted twice.
+        // If this is a retry, first release the bytes that the previous attempt took from the group's quota, so that
+        // the request is not counted twice.
         releaseShare();
         if (!shares.maybeTake(newShare, bytes, reserved)) {
             refused(SHARE_USED_UP);
@@ -180,7 +185,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     public void doneOrRetry(Payload response, Duration timeout) {
         PendingReplies account = accountFor(response);
         if (response.size() > maxResponseBytes) {
-            // Refuse the request: it changed nothing, and a retry would produce the same oversized response.
+            // The response is too large to send. The request changed no state, so report a definite refusal. Do not
+            // retry, because the response would be just as large.
             refused(Status.ABORTED.withDescription(tooLarge(response) + "; ask for less"));
             return;
         } else if (account == null) {
@@ -203,7 +209,10 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         outcome.waits();
     }
 
-    /** The account to charge for a reply, or null if the reply is not counted. */
+    /**
+     * Returns the caller's memory account for queued replies, to which the given reply must be charged. Returns null if
+     * the reply does not count against the memory limit.
+     */
     private @Nullable PendingReplies accountFor(Payload response) {
         boolean counted = response.size() > UNCOUNTED_BYTES && response.size() <= maxResponseBytes;
         return counted && caller != null ? caller.replies() : null;

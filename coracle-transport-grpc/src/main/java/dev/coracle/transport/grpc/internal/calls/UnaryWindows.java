@@ -35,11 +35,11 @@ final class UnaryWindows {
     private static final int MAX_ADDRESSES = 256;
 
     /**
-     * A request that can be sent either in a frame or as a unary gRPC call.
+     * A request that can be sent either over a frame connection or as a unary gRPC call.
      *
-     * <p>A request that was queued is still sent with its full timeout, and is canceled separately at its original
-     * deadline. If it were sent with only the short remaining time, its timeout could be mistaken for a dead
-     * connection.
+     * <p>A request that has waited in the queue is still sent with its full timeout. A separate timer cancels it at its
+     * original deadline. Sending it with only the remaining time could make the call time out quickly, which could be
+     * mistaken for a dead connection.
      */
     interface Request {
         /** Returns null, and sends nothing, if the request cannot travel in a frame now. */
@@ -61,18 +61,18 @@ final class UnaryWindows {
     private final Runnable onUnsent;
 
     /**
-     * The windows that accept new requests, by address and least recently used first. This map is also the lock for all
-     * windows.
+     * The flow-control window for each address, least recently used first. A window that is removed from this map gets
+     * no new requests. The map's monitor also guards the state of all windows.
      */
     private final Map<String, Window> windows = new LinkedHashMap<>(16, 0.75f, true);
 
     /**
-     * Creates an instance without windows.
+     * Creates a limiter for unary calls.
      *
-     * @param control sends the requests that have waited, and must not be blocked
-     * @param replies may be blocked by response callbacks
-     * @param probe makes a call to an address, which the node completes immediately
-     * @param onUnsent runs for each request that ends while it waits
+     * @param control the executor that sends queued requests; its threads must not be blocked
+     * @param replies the executor that runs response callbacks, which may block
+     * @param probe sends a call to the given address that the receiving node answers immediately
+     * @param onUnsent runs for each request that ends while it is still queued
      */
     UnaryWindows(
             Deadlines deadlines,
@@ -111,7 +111,10 @@ final class UnaryWindows {
         return waiting;
     }
 
-    /** Discards an address's window, because later requests use a new connection. */
+    /**
+     * Discards the flow-control state for an address. Called when later requests to that address will use a new
+     * connection.
+     */
     void forget(String address) {
         synchronized (windows) {
             windows.remove(address);
@@ -176,12 +179,13 @@ final class UnaryWindows {
             try {
                 reply = request.sendUnary();
             } catch (IllegalArgumentException e) {
-                // Discard the window, because it would otherwise fill up and queue later requests. Every caller must
-                // learn immediately that the address is malformed.
+                // The address is malformed. Discard its flow-control window, which would otherwise fill up with these
+                // failed calls. Later requests would then be queued, instead of failing immediately.
                 forget(address);
                 throw e;
             }
-            // A call that this side abandoned confirms nothing, because the node may not have read it yet.
+            // The end of a call normally shows that the node has read this call and all earlier ones. That does not
+            // hold if the call was canceled or timed out here, so pass 0 in that case.
             CompletableFuture<?> unused =
                     reply.whenComplete((bytes, failure) -> onCallEnded(isGivenUp(failure) ? 0 : number, failure));
             return reply;
@@ -208,8 +212,8 @@ final class UnaryWindows {
                 synchronized (windows) {
                     unsent = failed ? List.of() : List.copyOf(queue);
                     failed = true;
-                    // Detach this window. The other calls on the failed connection will fail too, which must not affect
-                    // later requests.
+                    // Remove this window from the map, so that later requests get a new one. The other calls on the
+                    // failed connection will fail too, and their failures must not affect the later requests.
                     windows.remove(address, this);
                 }
                 for (WaitingCall call : unsent) {
@@ -236,7 +240,8 @@ final class UnaryWindows {
             try {
                 control.execute(this::sendQueue);
             } catch (OutOfMemoryError noThread) {
-                // Sending is retried at the window's next change, at the latest when a request times out.
+                // No thread could be started. The next call of resume() tries again. That call comes at the latest when
+                // a queued request times out.
                 endSending();
             }
         }
@@ -282,8 +287,8 @@ final class UnaryWindows {
             synchronized (windows) {
                 probing = true;
             }
-            // Treat the earlier calls as read even if the probe times out, so that a very slow connection still carries
-            // requests.
+            // When the probe ends, assume that the node has read all earlier calls, even if the probe timed out.
+            // Otherwise the window of a very slow connection would stay full, and no more requests would be sent.
             CompletableFuture<?> unused = reply.whenComplete((bytes, failure) -> {
                 onCallEnded(earlierCalls, failure);
                 synchronized (windows) {
@@ -321,8 +326,8 @@ final class UnaryWindows {
         private volatile @Nullable CompletableFuture<byte[]> sent;
 
         /**
-         * Whether {@link #send} has returned. Before that, the response may be delivered on the thread that runs
-         * {@code send}, which must not be blocked by callbacks.
+         * Whether {@link #send} has finished. A response that arrives earlier would run its callbacks on the sending
+         * thread, which must not be blocked. Such a response is therefore passed to the {@code replies} executor.
          */
         private volatile boolean handedOver;
 

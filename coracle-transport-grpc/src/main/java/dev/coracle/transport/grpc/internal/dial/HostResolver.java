@@ -45,7 +45,7 @@ final class HostResolver extends NameResolver {
      * {@code address}. The name resolver is set only on this channel, because a globally registered resolver could
      * become the application's default and would leak this class loader.
      */
-    @SuppressWarnings("deprecation") // The only replacement for the deprecated method is the global registry.
+    @SuppressWarnings("deprecation") // The only alternative to nameResolverFactory() is gRPC's global registry.
     static NettyChannelBuilder channelTo(HostPort address, String location, ChannelCredentials credentials) {
         return NettyChannelBuilder.forTarget(SCHEME + ":///peer", credentials)
                 .nameResolverFactory(new NameResolver.Factory() {
@@ -80,7 +80,7 @@ final class HostResolver extends NameResolver {
         }
     }
 
-    @SuppressWarnings("deprecation") // The replacement is missing in gRPC versions that applications still use.
+    @SuppressWarnings("deprecation") // Older gRPC versions, still in use, lack the deprecated API's successor.
     private void resolved(List<InetAddress> ips) {
         List<EquivalentAddressGroup> found = ips.isEmpty()
                 ? List.of(new EquivalentAddressGroup(InetSocketAddress.createUnresolved(location, address.port())))

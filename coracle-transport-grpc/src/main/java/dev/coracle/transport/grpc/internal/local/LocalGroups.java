@@ -17,7 +17,8 @@ public final class LocalGroups {
 
     private final GrpcSettings config;
 
-    // Both maps hold the same groups. They are changed under the lock, and read without it.
+    // The groups by group ID and by cluster ID. Both maps are modified under this object's lock, and read without the
+    // lock.
     private final Map<Long, LocalGroup> byId = new ConcurrentHashMap<>();
     private final Map<Long, LocalGroup> byClusterId = new ConcurrentHashMap<>();
 

@@ -29,7 +29,10 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
         this.maxBytes = maxBytes;
     }
 
-    /** Returns this budget if it is large enough, and otherwise a separate one of the given size. */
+    /**
+     * Returns this budget if its limit is at least {@code bytes}. Otherwise returns a new, independent budget with a
+     * limit of {@code bytes}.
+     */
     public RequestBudget atLeast(long bytes) {
         return bytes <= maxBytes ? this : new RequestBudget(bytes);
     }
@@ -41,7 +44,8 @@ public final class RequestBudget extends ServerStreamTracer.Factory {
      * @param requestBytes the size of the request so far
      */
     public boolean add(long arrivedBytes, long requestBytes) {
-        // Only the other requests count against the limit, so that a request of any size can be served.
+        // Exclude this request's own bytes when comparing with the limit. Otherwise a request that is larger than the
+        // limit could never be served.
         return usedBytes.addAndGet(arrivedBytes) - requestBytes <= maxBytes || requestBytes <= SMALL_BYTES;
     }
 

@@ -75,8 +75,8 @@ final class IncomingSnapshot {
     private boolean lastChunkReceived;
 
     /**
-     * Whether the snapshot is stored but the node has not been notified yet. The node must be notified even if the
-     * transfer is dropped.
+     * Whether the snapshot is stored, but the local Raft node has not been told about it yet. The node must be told
+     * even if this transfer is aborted in the meantime.
      */
     private volatile boolean unannounced;
 
@@ -244,7 +244,8 @@ final class IncomingSnapshot {
     void deliver() {
         if (unannounced) {
             try {
-                // The data is in the store. Any data that the sender left inside the message is ignored.
+                // Pass only the snapshot's metadata to the node, because the data is already in the snapshot store. Any
+                // data that the sender embedded in its message is ignored.
                 if (!group.inbox.offer(
                         new Message.InstallSnapshot(sender, group.member, term, Snapshot.of(metadata)))) {
                     if (!group.inbox.isClosed()) {

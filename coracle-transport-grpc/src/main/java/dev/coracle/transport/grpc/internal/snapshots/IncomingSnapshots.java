@@ -42,7 +42,7 @@ public final class IncomingSnapshots {
     private final GrpcSettings config;
     private final TransferResources resources;
 
-    // Both lists are in order of arrival.
+    // The current transfers, and the connections that are waiting to start one. Both lists are in order of arrival.
     private final List<IncomingSnapshot> transfers = new ArrayList<>();
     private final List<SnapshotReceiver> queued = new ArrayList<>();
 
@@ -148,8 +148,8 @@ public final class IncomingSnapshots {
     }
 
     /**
-     * Handles a broken connection. If the connection had an active transfer and its sender does not reconnect in time,
-     * a queued connection may start its transfer instead.
+     * Handles a broken connection. If the connection was transferring a snapshot, its sender gets a grace period to
+     * reconnect. After that period, a queued connection may start its own transfer instead.
      */
     synchronized void onCancel(SnapshotReceiver source) {
         if (!queued.remove(source)) {

@@ -57,8 +57,8 @@ final class SnapshotReader {
     }
 
     /**
-     * Checks whether the data ends at the current position, and that this is its declared size. Corruption may be
-     * detected only by this final read.
+     * Checks that exactly the declared number of bytes has been read, and that no data follows. The check reads the end
+     * of the stream, which may be the only point at which corruption is detected.
      */
     boolean endsAsDeclared() throws IOException {
         return position == source.size() && data.read() < 0;

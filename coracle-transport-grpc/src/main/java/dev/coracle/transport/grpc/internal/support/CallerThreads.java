@@ -8,9 +8,10 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
 /**
- * Keeps Netty from leaking an application's class loader through the thread that calls Coracle. Netty leaves
- * thread-local values on that thread, which may belong to a container, and keeps exceptions with that thread's stack in
- * static fields.
+ * Keeps Netty from leaking the application's class loader through a thread that calls Coracle. Such a thread may belong
+ * to an application server, and outlive the application. Netty can cause the leak in two ways. It leaves thread-local
+ * values on the calling thread. It also keeps exceptions in static fields, and those exceptions refer to the classes on
+ * the calling thread's stack.
  */
 public final class CallerThreads {
     /** Opens a port or a client. */
@@ -21,8 +22,8 @@ public final class CallerThreads {
     private CallerThreads() {}
 
     /**
-     * Opens a port or a client on a dedicated thread, and waits for the result. A separate thread is used because
-     * opening initializes most of Netty.
+     * Opens a port or a client on a new thread, and waits for the result. Opening initializes most of Netty. On the
+     * caller's thread, that initialization could leak the application's class loader.
      */
     public static <T> T open(Opening<T> opening) throws IOException {
         CompletableFuture<T> opened = new CompletableFuture<>();
@@ -54,7 +55,8 @@ public final class CallerThreads {
      * some.
      */
     public static <T> T call(Supplier<T> work) {
-        // Coracle's own threads end with their member or client, and are faster with Netty's caches.
+        // Keep Netty's thread-local caches on Coracle's own threads. The caches make these threads faster, and cannot
+        // leak, because the threads end when their member or client is closed.
         boolean keep = Thread.currentThread().getName().startsWith("coracle-") || FastThreadLocal.size() > 0;
         try {
             return work.get();
@@ -65,7 +67,10 @@ public final class CallerThreads {
         }
     }
 
-    /** Like {@link #call}, without a result. */
+    /**
+     * Runs a task without a result on the calling thread, and then removes Netty's thread-local values as {@link #call}
+     * does.
+     */
     public static void run(Runnable work) {
         var unused = call(() -> {
             work.run();

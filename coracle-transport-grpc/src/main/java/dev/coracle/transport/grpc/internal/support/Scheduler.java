@@ -19,7 +19,7 @@ public final class Scheduler extends ScheduledThreadPoolExecutor {
         ScheduledFuture<?> unused = schedule(task, delayMillis);
     }
 
-    /** Like {@link #later}, for a task that may be cancelled. */
+    /** Runs a task after a delay, as {@link #later} does, and returns a future with which the task can be canceled. */
     public ScheduledFuture<?> schedule(Runnable task, long delayMillis) {
         return schedule(task, delayMillis, TimeUnit.MILLISECONDS);
     }

@@ -29,7 +29,8 @@ public final class SerialExecutor implements Executor {
             try {
                 threads.execute(this::runAll);
             } catch (RejectedExecutionException e) {
-                // The transport is closing, but the last tasks must still release their resources.
+                // The executor rejects tasks because the transport is closing. Run the queued tasks on this thread
+                // instead, because they may have resources to release.
                 runAll();
             }
         }

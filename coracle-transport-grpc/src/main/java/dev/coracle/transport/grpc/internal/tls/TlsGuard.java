@@ -28,8 +28,8 @@ public final class TlsGuard extends ChannelDuplexHandler {
     private static final long CHECK_MILLIS = 1_000;
 
     /**
-     * How long an outgoing connection may still receive responses after the peer's certificate authority is revoked. It
-     * gets no new requests in that time.
+     * How long an outgoing connection stays open after the peer's certificate authority is no longer trusted. During
+     * that time, the connection receives outstanding responses, but sends no new requests.
      */
     private static final long GRACE_SECONDS = 5;
 
@@ -55,7 +55,10 @@ public final class TlsGuard extends ChannelDuplexHandler {
         this.failures = failures;
     }
 
-    /** Returns a handler for the front of a pipeline. It guards the TLS handler, which gRPC adds when the channel becomes active. */
+    /**
+     * Returns a handler that installs a {@code TlsGuard} directly after the TLS handler. Put it at the front of the
+     * pipeline. It waits until the channel becomes active, because gRPC adds the TLS handler only then.
+     */
     public static ChannelHandler installer(@Nullable RevocableTrust trust, @Nullable Consumer<Throwable> failures) {
         return new ChannelInboundHandlerAdapter() {
             @Override
@@ -119,7 +122,8 @@ public final class TlsGuard extends ChannelDuplexHandler {
                 trust.checkClientTrusted(chain, AUTH_TYPE);
             }
         } catch (SSLPeerUnverifiedException e) {
-            // The port accepts callers without a certificate.
+            // The peer has no certificate, so there is nothing to verify. This happens on a port that does not require
+            // client certificates.
         } catch (CertificateException e) {
             session.invalidate();
             if (established && tls.engine().getUseClientMode()) {
@@ -150,7 +154,10 @@ public final class TlsGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Handles a TLS failure of an accepted connection. Returns false for anything else. */
+    /**
+     * If {@code cause} is a TLS failure on an incoming connection, reports it and returns true. Only a connection's
+     * first failure is reported. Returns false for other errors, and for outgoing connections.
+     */
     private boolean maybeReport(ChannelHandlerContext context, Throwable cause) {
         if (failures == null || TlsFailures.describe(cause) == null) {
             return false;
@@ -170,8 +177,9 @@ public final class TlsGuard extends ChannelDuplexHandler {
         if (tls.handshakeFuture().isDone()) {
             var unused = context.close(promise);
         } else {
-            // Close the socket directly. During a handshake, the JDK would send an unencrypted alert, which the peer
-            // logs as a failure; see TlsFailures.
+            // The handshake is still in progress, so bypass the TLS handler and close the socket directly. Closing
+            // through the TLS handler would make the JDK send an unencrypted alert, which the peer logs as a failure;
+            // see TlsFailures.
             closeSocket(context, promise);
         }
     }
