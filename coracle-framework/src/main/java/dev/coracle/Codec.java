@@ -59,7 +59,8 @@ public interface Codec<T extends @Nullable Object> {
     interface Leveled<T> extends Codec<T> {
         /**
          * Returns the minimum {@linkplain MemberReport#formatLevel format level} (data format version) that a member
-         * needs to apply the command. Returns 0 for commands that need a level below 5. This method must be fast.
+         * needs to apply the command. If that level is lower than 5, this method returns 0 instead. This method must be
+         * fast.
          */
         int levelOf(T command);
     }

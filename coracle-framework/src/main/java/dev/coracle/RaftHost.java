@@ -82,7 +82,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // Safe: slot() checks the group's type.
+    @SuppressWarnings("unchecked") // The cast is safe, because slot() checks the group's type.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaSlot slot = slot(name, type);
         return (RaftClient<C, R>) slot.clients().client(() -> {
@@ -102,7 +102,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if this host has not declared these shards with this type
      */
-    @SuppressWarnings("unchecked") // Safe: the group's type is checked below.
+    @SuppressWarnings("unchecked") // The cast is safe, because requireType() checks the type.
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         GroupDeclarations.Declared declared = declarations.named(name);
         if (declared == null || declared.shards() == 0) {
@@ -112,8 +112,9 @@ public final class RaftHost implements AutoCloseable {
         requireType(name, declared.type().name(), type);
         KnownShards known = shards.get(name);
         if (known == null || known.isDeleted().getAsBoolean()) {
-            // Look up each shard's replica state (slot) before creating the clients. With the opposite order, a shard
-            // could be deleted and re-created in between, and the cache would keep a client of the deleted shard.
+            // Fetch the shards' slots, which report whether a shard has been deleted, before creating the clients. If
+            // the clients were created first, a shard could be deleted and re-created in between. The cache would then
+            // pair the old shard's client with the new shard's slot, and never notice the deletion.
             List<ReplicaSlot> slots = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
@@ -135,7 +136,7 @@ public final class RaftHost implements AutoCloseable {
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
      */
-    @SuppressWarnings("unchecked") // Safe: slot() checks the group's type.
+    @SuppressWarnings("unchecked") // The cast is safe, because slot() checks the group's type.
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> replica(
             String name, GroupType<C, R, S> type) {
         return Optional.ofNullable((GroupEngine<C, R, S>) slot(name, type).running())
@@ -181,7 +182,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("unchecked") // Safe: both come from the same GroupType.
+    @SuppressWarnings("unchecked") // The engine and its service come from the same GroupType.
     private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> @Nullable
             GroupService<C, R, S> serviceOf(GroupEngine<C, R, S> engine) {
         return (GroupService<C, R, S>) engine.settings().service;
@@ -474,8 +475,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void backup(BackupGroupFilter selection, OutputStream out) throws IOException, StorageException {
-        // If a selected group runs on only some hosts, back up through a client, which can fetch the group from those
-        // hosts. This works even when the cluster's list of groups cannot be read.
+        // If any group to be backed up runs on only some of the hosts, take the backup through a client, which can
+        // fetch the group from those hosts. The check uses this host's local information, so it works even when the
+        // cluster's list of groups cannot be read.
         if (!host.root().node().hasStopped()
                 && host.replicas().slots().stream()
                         .map(ReplicaSlot::row)

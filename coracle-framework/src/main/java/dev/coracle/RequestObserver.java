@@ -60,7 +60,9 @@ public interface RequestObserver {
     /**
      * Called on the requesting thread when a request starts.
      *
-     * @param group the name of the hosted group, or otherwise {@code application} or {@code store}
+     * @param group the name of the target group if it runs on a {@code RaftHost}. For a standalone cluster,
+     *     {@code "store"} if it runs the key-value store, and {@code "application"} if it runs an application's state
+     *     machine
      * @return the trace that receives the request's further events, or null to ignore the request
      */
     @Nullable

@@ -245,7 +245,10 @@ public final class BenchCommand implements Callable<Integer> {
         return Measurement.of(number, result, syncs, bytes, rawBefore, rawAfter, leaderChanged);
     }
 
-    /** Checks whether a failure must abort the benchmark. Failures that every client must expect are only counted. */
+    /**
+     * Checks whether a request's failure must abort the benchmark. A {@code RaftException} is normal in a running
+     * cluster and does not abort it, unless the exception says that the member has stopped.
+     */
     private static boolean isFinal(Throwable cause) {
         return !(cause instanceof RaftException failure) || failure.kind() == RaftException.Kind.STOPPED;
     }

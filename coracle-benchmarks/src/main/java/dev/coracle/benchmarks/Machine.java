@@ -16,7 +16,7 @@ import java.nio.file.Path;
  * @param device the device of that file system
  */
 public record Machine(int cores, long maxHeapBytes, String jvm, String system, String fileSystem, String device) {
-    /** This machine, with the file system that {@code directory} is on. */
+    /** Returns a description of this machine and of the file system that contains {@code directory}. */
     public static Machine here(Path directory) throws IOException {
         FileStore store = Files.getFileStore(directory);
         return new Machine(

@@ -256,10 +256,7 @@ final class GroupSurvey {
         return problems;
     }
 
-    /**
-     * Returns the IDs of the voting hosts that have a replica of the group. A host reports only the groups that run on
-     * it.
-     */
+    /** Returns the IDs of the hosts that have reported a replica of the group, excluding hosts that are learners. */
     private List<Long> votingHostsOf(GroupStatus group) {
         return replicas(group.name()).stream()
                 .map(Replica::host)

@@ -37,7 +37,7 @@ public final class RecordingInbound implements Transport.Inbound {
     /** Peers that could not be reached. */
     public final BlockingQueue<Long> unreachable = new LinkedBlockingQueue<>();
 
-    /** Peers that refused a connection after a working one had closed. */
+    /** The IDs of the peers that refused a new connection after their previous connection had closed. */
     public final BlockingQueue<Long> refusing = new LinkedBlockingQueue<>();
 
     /** The outcomes of outgoing snapshot transfers. */

@@ -37,7 +37,10 @@ public abstract class TransportContract {
     /** Returns the address at which a transport listens. */
     protected abstract String addressOf(Transport transport);
 
-    /** Checks whether the transport has established the connection that delivers messages to a peer in order. */
+    /**
+     * Checks whether the transport's connection to a peer is fully established, so that messages to the peer arrive in
+     * order. Returns true by default.
+     */
     protected boolean isSettled(Transport transport, long peer) {
         return true;
     }

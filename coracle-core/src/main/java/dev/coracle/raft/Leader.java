@@ -495,8 +495,8 @@ final class Leader extends Role {
     // ---- configuration
 
     /**
-     * Checks whether the change that entered the joint configuration has been applied, so that leaving it may be
-     * proposed.
+     * Checks whether the leader may propose to leave the joint configuration. It may once it has applied the entry that
+     * started the joint configuration.
      */
     boolean mayLeaveJoint() {
         return server.raftLog.applied() >= pendingConfIndex;
@@ -524,8 +524,8 @@ final class Leader extends Role {
         boolean demoted =
                 !configuration.isMember(server.id) || configuration.learners().contains(server.id);
         if (demoted) {
-            // A removed leader stays in office, without counting its own vote, unless it is configured to step down
-            // (thesis §4.2.2).
+            // This leader has been removed or demoted to a learner. It steps down if configured to do so. Otherwise it
+            // remains the leader, but no longer counts toward the quorum (thesis §4.2.2).
             if (server.config.stepDownOnRemoval) {
                 server.becomeFollower(server.term(), RawNode.NONE);
             }

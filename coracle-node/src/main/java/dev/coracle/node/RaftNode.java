@@ -525,8 +525,8 @@ public final class RaftNode implements AutoCloseable {
 
         @Override
         public long restNanos(long nowNanos) {
-            // Request no wake-up after the node has stopped. This worker then no longer runs, so its timer would stay
-            // due forever.
+            // After the node has stopped, ask to sleep indefinitely. The wrapped worker is no longer run then, so its
+            // next deadline would stay overdue, and the thread would never sleep.
             return lifecycle.hasStopped() ? Long.MAX_VALUE : agent.restNanos(nowNanos);
         }
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Coracle with the defaults that any member has. */
+/** A Coracle member with default settings, as one of the systems that the benchmark compares. */
 public final class CoracleNode implements Node {
     private static final int ELECTION_TICKS = 10;
 

@@ -22,9 +22,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The main class of a child process of one system under test. The process runs all nodes, one or none, and executes
- * each {@link Order} that it receives. This class uses only the JDK, because it runs with the libraries of every
- * system. There is no orderly shutdown: the benchmark kills the process.
+ * The main class of a child process that the benchmark starts for one of the compared systems. The process runs all of
+ * the cluster's nodes, one node, or no node, and executes each {@link Order} that the benchmark sends.
+ *
+ * <p>This class uses only the JDK, because it must run on the class path of each compared system. The process has no
+ * orderly shutdown: the benchmark kills it.
  */
 public final class Trial {
     /**
@@ -102,7 +104,10 @@ public final class Trial {
         System.out.flush();
     }
 
-    /** Starts the given nodes concurrently, because some wait for the others. */
+    /**
+     * Starts the given nodes concurrently, because in some systems a node's startup blocks until the other nodes are
+     * running.
+     */
     private void start(List<Integer> numbers) throws ReflectiveOperationException, IOException, InterruptedException {
         Constructor<? extends Node> constructor =
                 Class.forName(contestant.nodeClass()).asSubclass(Node.class).getConstructor(Place.class);

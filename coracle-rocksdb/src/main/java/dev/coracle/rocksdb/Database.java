@@ -336,8 +336,8 @@ final class Database implements AutoCloseable {
         String message = "cannot " + what + " " + directory + ": " + text
                 + ". Nothing is tried again. See what the system says about the disk and the permissions, then start"
                 + " again";
-        // Detect a database that is already in use by RocksDB's error message. The status code is the same whether the
-        // lock is held or the lock file cannot be opened.
+        // Use RocksDB's error message to detect that the database is already in use. The status code is not enough,
+        // because it is the same for a lock that is already held and for a lock file that cannot be opened.
         if (text.contains("/LOCK: ") && !text.contains("open a file for lock")) {
             message = directory + " is in use by another process, or by this one: " + text
                     + ". Stop that one, or give the log a directory of its own";

@@ -70,7 +70,13 @@ public final class SimCluster {
 
     private record Turn(Member member, Agent agent) {}
 
-    /** The leader of a term, and the number of the start in which that node became leader. */
+    /**
+     * The leader of a term.
+     *
+     * @param leader the leader's ID
+     * @param run the leader's start count when it was elected, used to detect that it leads the same term again after a
+     *     restart
+     */
     private record Reign(long leader, int run) {}
 
     /**

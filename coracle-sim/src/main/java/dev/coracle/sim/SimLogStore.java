@@ -61,7 +61,7 @@ public final class SimLogStore implements LogStore, SimStorage {
         return snapshotStore;
     }
 
-    /** {@inheritDoc} An operation is the append of a record, or a sync. */
+    /** {@inheritDoc} Each appended record counts as one operation, and so does each sync. */
     @Override
     public void crashAfter(int operations) {
         operationsToCrash = operations;
@@ -165,8 +165,8 @@ public final class SimLogStore implements LogStore, SimStorage {
     }
 
     /**
-     * Checks whether syncing a record can be deferred: it only advances the commit index, and no snapshot is waiting to
-     * be committed.
+     * Checks whether a record may stay unsynced for now. It may if it is a hard state that changes only the commit
+     * index, and the stored commit index already covers the newest snapshot.
      */
     private boolean mayWait(Record record) {
         HardState next = record.hardState;

@@ -133,8 +133,8 @@ final class HostSettings {
     }
 
     /**
-     * Returns a copy of the group type that runs the application's state machine bean, with all {@code coracle.*}
-     * properties for that state machine applied.
+     * Returns a copy of {@code type} with the {@code coracle.*} properties applied. This method is for the group type
+     * that runs the application's state machine bean.
      */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> GroupType<C, R, S> ofApplication(
             GroupType<C, R, S> type, RaftProperties given) {

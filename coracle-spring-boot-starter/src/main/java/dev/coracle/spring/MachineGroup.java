@@ -43,8 +43,8 @@ final class MachineGroup {
     }
 
     /**
-     * Returns the state machine bean the first time, and throws afterward. A second start would apply the log to a
-     * state machine that has already applied it.
+     * Returns the state machine bean on the first call, and throws an exception on later calls. The bean cannot be
+     * reused for a restarted replica, because the replica would apply the log to it a second time.
      */
     private StateMachine<Object, Object> once(StateMachine<Object, Object> machine) {
         if (machineUsed.getAndSet(true)) {

@@ -27,7 +27,8 @@ final class ShardCounts {
     static Map<String, Integer> read(Environment environment, String prefix, String kindOfBean, List<String> types) {
         Binder binder = Binder.get(environment);
         Map<String, Integer> counts = new HashMap<>();
-        // The keys are ordered by the precedence of their property sources, so the first value wins.
+        // Several property keys can match the same type. The binder returns the keys from the highest-priority property
+        // source first, so keep the first value for each type.
         binder.bind(prefix, Bindable.mapOf(String.class, Integer.class))
                 .orElse(Map.of())
                 .forEach((key, count) -> counts.putIfAbsent(

@@ -65,7 +65,7 @@ public final class LeakCheck implements AfterAllCallback {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
             }
             try {
-                // This also fails if Netty does not use this detector.
+                // check() throws if a buffer has leaked, and also if Netty is not using this leak detector.
                 check();
             } finally {
                 scope = new ResourceScope("test class");

@@ -297,8 +297,8 @@ public enum Invariant {
     MOVES_LEAVE_NOTHING,
 
     /**
-     * A group acknowledges no more commands once it has been replaced, either by a new group with the same name or by a
-     * recovery.
+     * Once a group has been replaced, the old group acknowledges no more commands. A group is replaced when it is
+     * recovered from a surviving replica, or when a new group takes over its name.
      */
     ENDED_GROUPS_ARE_SILENT,
 
@@ -315,8 +315,8 @@ public enum Invariant {
     CREATED_GROUPS_KEEP_ALL,
 
     /**
-     * A leader whose wall clock is far from the majority's does not use its own time for log entries, and transfers its
-     * leadership.
+     * If a leader's wall clock is far from the clocks of the majority, the leader does not timestamp log entries with
+     * its own clock, and it transfers leadership to another member.
      */
     MAJORITY_TIME,
 

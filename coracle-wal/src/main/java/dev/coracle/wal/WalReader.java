@@ -34,8 +34,9 @@ public final class WalReader {
         List<SegmentName> names;
         @Nullable SyncedMark mark;
         try {
-            // Read the last sync position before listing the segments, so that it cannot point past them if another
-            // process is appending.
+            // Read the position up to which the log is synced before listing the segments. Another process may be
+            // appending to the log. With the opposite order, the position could lie in a new segment that is not in the
+            // list.
             mark = SyncedFile.read(disk, directory);
             names = SegmentDirectory.names(disk, directory);
         } catch (IOException e) {

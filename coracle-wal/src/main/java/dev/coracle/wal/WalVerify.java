@@ -77,14 +77,15 @@ public final class WalVerify {
                     lines.add("damaged: " + e.getMessage());
                     return new Report(WalVerdict.DAMAGED, false, lines);
                 }
-                // Retry, because a running node has released a segment and may have overwritten it.
+                // The error may not be real damage: a running node has released one of the segments while it was being
+                // read, and may have overwritten it. Try again.
             } finally {
                 SegmentDirectory.closeAll(segments);
             }
         }
     }
 
-    /** Returns the report for a log that could not be read, and so may or may not be damaged. */
+    /** Returns the report for a log that could not be read. It is unknown whether such a log is damaged. */
     private static Report unreadable(List<String> before, StorageException e) {
         List<String> all = new ArrayList<>(before);
         all.add("unreadable, so it may be sound or not: " + e.getMessage());

@@ -34,9 +34,10 @@ public class ProposeBenchmark {
     }
 
     /**
-     * Makes one proposal and works until every core has committed and applied it; nothing else is under way.
+     * Makes one proposal, and runs the cluster until every member has committed and applied it. No other proposal is in
+     * flight meanwhile.
      *
-     * @return the index of its last entry
+     * @return the log index of the proposal's last entry
      */
     @Benchmark
     public long untilApplied() {

@@ -20,7 +20,7 @@ record BankLoad(Runnable stop, BankLoad.Audit audit) {
         long run() throws IOException, InterruptedException, ExecutionException;
     }
 
-    @SuppressWarnings("deprecation") // The bank is deprecated, but only it tests state machines' timers and keys.
+    @SuppressWarnings("deprecation") // Only Bank tests a state machine's timers and idempotency keys.
     static BankLoad ofMachines(Supplier<HostClient> clients, Path statement)
             throws InterruptedException, ExecutionException {
         Bank bank = new Bank(clients.get(), statement);

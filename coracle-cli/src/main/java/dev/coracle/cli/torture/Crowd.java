@@ -62,7 +62,8 @@ final class Crowd implements AutoCloseable {
                 handovers.incrementAndGet();
             }
         } catch (HoldLostException e) {
-            // The members were unavailable for longer than the lease TTL. The waiter joins the queue again.
+            // The waiter's lease expired, because the cluster was unavailable for longer than the lease TTL. Ignore the
+            // exception: the waiter will try to acquire the lock again.
         }
     }
 
@@ -71,9 +72,9 @@ final class Crowd implements AutoCloseable {
     }
 
     /**
-     * Checks that the waiters and watches have survived the faults.
+     * Checks that all lock waiters and watches are still running after the injected faults.
      *
-     * @param moves whether the lock was still being handed over after the last fault
+     * @param moves whether the lock was still passing from one waiter to the next after the last fault
      */
     Check outlastsTheFaults(boolean moves) {
         List<String> violations = new ArrayList<>(moves ? List.of() : List.of("the queue stands still"));

@@ -7,8 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Collects the reports of the lock-holder processes, and passes each to the check that evaluates it. Thread-safe. */
 final class Evidence {
     /**
-     * The type of a report, which is its first word. Times come from {@link System#nanoTime}, which all processes on a
-     * machine share.
+     * The type of a report, which is a line of output from a lock-holder process. The line's first word is the type,
+     * and the remaining words are the arguments. All times in reports come from {@link System#nanoTime}, which all
+     * processes on a machine share.
      */
     enum Report {
         /**
@@ -26,9 +27,15 @@ final class Evidence {
          * arguments are the lock name and the fencing token.
          */
         STALLED,
-        /** A new watch has started. The argument is its first revision. */
+        /**
+         * Reports that a new watch has started. The report's argument is the first store revision that the watch
+         * covers.
+         */
         WATCHING,
-        /** A watch received events. The arguments are the revision and the hash of its events. */
+        /**
+         * Reports that a watch has received the events of one store revision. The report's arguments are the revision
+         * and a hash of the events.
+         */
         EVENTS
     }
 

@@ -120,10 +120,7 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    /**
-     * Stops moving replicas between hosts, and checks that all replicas of each group have the same state. This covers
-     * the replicas that the comparison of the hosts' state digests leaves out.
-     */
+    /** Stops moving replicas between hosts, and checks that all replicas of each group have the same state. */
     List<Check> compareReplicas(Duration timeout) throws IOException, ShellException, InterruptedException {
         if (moves != null) {
             return moves.end();

@@ -55,7 +55,8 @@ final class Recorder {
         }
         boolean isRefused = switch (answer.status()) {
             case 400, 409, 413 -> !answer.text().contains("not known whether");
-            // A 503 is a certain failure only if it says that the request was not applied, or was not even forwarded.
+            // HTTP status 503 counts as a definite failure only if the response body says that the request was not
+            // applied or was never forwarded.
             case 503 ->
                 answer.text().contains("certainly not done") || answer.text().contains("ask again in a moment");
             default -> false;
@@ -79,9 +80,11 @@ final class Recorder {
     }
 
     /**
-     * Records a completed stale read. {@code life} identifies the member and its process start, because stale reads
-     * must not go back in time within one process. The read is recorded only after it has completed, because on a
-     * multi-group host only the response tells which replica served it.
+     * Records both the start and the end of a stale read. The start cannot be recorded earlier, because on a
+     * multi-group host only the response tells which replica served the read.
+     *
+     * @param life identifies the member and the current run of its process. Within one run, a stale read must never see
+     *     older data than an earlier read saw
      */
     synchronized Outcome wasReadStale(String client, String life, long key, long calledNanos, Answer answer) {
         int mark = answer.text().lastIndexOf(HostProgram.BY_REPLICA);
@@ -156,7 +159,11 @@ final class Recorder {
         }
     }
 
-    /** A recent write to a key that is written once; null if there is none yet. */
+    /**
+     * Returns a recent write to one of the keys that are written only once, or null if there has been no such write.
+     *
+     * @param fromTheEnd how many writes to go back; 0 selects the latest write
+     */
     @Nullable
     OnceWrite onceWrite(int fromTheEnd) {
         synchronized (onceWrites) {

@@ -13,10 +13,12 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Injects faults into the processes of a store, in rounds. Each round stops a lock holder after it has checked its lock
- * and just before it writes, and then pauses or kills that process. The fault also hits the process's other activities,
- * such as its watch, at an arbitrary point. Every second round injects a fault into the store's members at the same
- * time.
+ * Injects faults into a store's members and into the client processes that hold its locks. Faults are injected in
+ * rounds.
+ *
+ * <p>In each round, a lock holder checks that it still holds its lock, and then waits just before writing to the
+ * protected resource. This class then pauses or kills the holder's process, which also interrupts the process's watch
+ * at an arbitrary point. Every second round also injects a fault into the store's members.
  */
 final class StoreNemesis {
     /**
@@ -68,7 +70,8 @@ final class StoreNemesis {
      */
     boolean run(Duration time) throws IOException, ShellException, InterruptedException {
         Set<Fault> faults = EnumSet.of(Fault.KILL, Fault.KILL_ALL, Fault.PAUSE);
-        // Use only the order of the planned steps. The rounds have their own timing.
+        // Take only the sequence of faults from the plan, and ignore the planned times. The rounds below decide when
+        // each fault is injected.
         Iterator<Step> steps = Plan.of(seed, processes.members.size(), faults, time.plus(PATIENCE))
                 .iterator();
         Harm[] harms = Harm.values();
@@ -158,8 +161,9 @@ final class StoreNemesis {
         Thread.sleep(random.nextLong(HolderProgram.LEASE.toMillis()));
         caught.holder.resume();
         cure.apply();
-        // Before letting the holder write, wait up to one lease TTL for another holder to take over. If the cluster has
-        // expired the lease without the holder noticing, this exposes the error.
+        // Before letting the holder write, wait up to one lease TTL for another process to acquire the lock. If the
+        // cluster has expired the lease but the holder has not noticed, the holder will then write with an outdated
+        // fencing token, which exposes the bug.
         processes.await(HolderProgram.LEASE, () -> evidence.resources.isOvertaken(caught.name, caught.token));
         caught.holder.tell(HolderProgram.GO);
         awaitSuccessor(caught);

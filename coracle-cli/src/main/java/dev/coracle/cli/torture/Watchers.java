@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Checks the events that the watches on all keys have received. Every revision changes a key, so each watch must
- * receive consecutive revisions, and all watches must receive the same events. Thread-safe.
+ * Checks the events that watches have received. Each watch covers all keys of the store, and every revision changes at
+ * least one key. Each watch must therefore receive consecutive revisions, and all watches must receive the same events.
+ * Thread-safe.
  */
 final class Watchers {
     private final Map<String, Long> nextRevisions = new TreeMap<>();

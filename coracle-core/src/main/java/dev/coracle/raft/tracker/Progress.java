@@ -150,7 +150,8 @@ public final class Progress {
 
     /** Switches to probing, starting after the match index or after a snapshot that was being sent. */
     public void becomeProbe() {
-        // pendingSnapshot is 0 unless a snapshot was sent successfully or is still being sent.
+        // If a snapshot has been sent or is being sent, probe from the entry after that snapshot. In all other cases
+        // pendingSnapshot is 0, so probing starts after the match index.
         next = Math.max(match, pendingSnapshot) + 1;
         enter(ProgressState.PROBE);
         lowerSentCommit();
@@ -269,7 +270,8 @@ public final class Progress {
             }
             next = match + 1;
         } else {
-            // Only one probe is outstanding, so a current rejection must refer to the entry before next.
+            // While probing, only one append is in flight, and its previous log index is next - 1. A rejection of any
+            // other index is stale, so ignore it.
             if (next - 1 != rejected) {
                 return false;
             }
@@ -280,7 +282,10 @@ public final class Progress {
         return true;
     }
 
-    /** Lowers the sent commit index, because the messages from {@link #next} on may have been lost. */
+    /**
+     * Lowers {@code sentCommit} to at most {@code next - 1}. The appends from index {@link #next} on may have been
+     * lost, so the member may not have received the commit index that they carried.
+     */
     private void lowerSentCommit() {
         sentCommit = Math.min(sentCommit, next - 1);
     }

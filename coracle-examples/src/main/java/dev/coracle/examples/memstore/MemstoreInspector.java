@@ -4,7 +4,8 @@ import dev.coracle.Inspector;
 import dev.coracle.server.MemstoreCommand;
 
 /**
- * Inspects the data directories of the command {@code memstore}. It is not part of the example.
+ * Provides an inspector for the data directories that the {@code memstore} example writes. This class is a tool, and is
+ * not part of the example itself.
  *
  * @deprecated use {@link MemstoreCommand#inspector}
  */

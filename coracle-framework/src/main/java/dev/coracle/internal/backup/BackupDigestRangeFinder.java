@@ -8,15 +8,19 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 
 /**
- * Finds the range of the effect digests in a backup. An effect digest is a checksum in the log over the events,
- * messages and timers that commands have produced. A restored member is treated as having already matched all digests
- * in the backup. Therefore, if its application produces different effects when it replays the log, the member fails to
- * start.
+ * Finds the range of log entries that the effect digests in a backup cover. An effect digest is a log entry with a
+ * checksum of the events, messages and timers that earlier commands produced.
+ *
+ * <p>A member that is restored from the backup records this range as already verified. If its application then produces
+ * different effects while replaying these entries, the member refuses to start.
  */
 public final class BackupDigestRangeFinder {
     private long last;
 
-    /** Reads the next entry of the backup, and returns that entry. */
+    /**
+     * Inspects the next log entry of the backup, and extends the range if the entry is an effect digest. Returns the
+     * entry unchanged.
+     */
     public Entry take(Entry entry) {
         byte[] data = entry.data();
         if (entry.type() == EntryType.NORMAL && data != null && data.length > 0 && data[0] == EntryEnvelope.EFFECTS) {

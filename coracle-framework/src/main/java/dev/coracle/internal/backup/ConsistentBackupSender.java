@@ -54,8 +54,8 @@ public final class ConsistentBackupSender implements AutoCloseable {
         long first;
 
         /**
-         * The index of the last log entry to send. One synthetic entry follows it, which records the minimum version
-         * that the hosts require.
+         * The index of the last log entry to send. After that entry, the backup gets one extra entry that is not in the
+         * log. The extra entry records the minimum version that the hosts require.
          */
         long last;
 
@@ -106,8 +106,8 @@ public final class ConsistentBackupSender implements AutoCloseable {
     /**
      * Creates the sender for one host.
      *
-     * @param sources returns a replica's backup source, given the group's name and ID, or null if the replica is not
-     *     running
+     * @param sources a function from a group's name and ID to the backup source of this host's replica. The function
+     *     returns null if the replica is not running
      * @param worker a worker thread that may block on disk I/O
      */
     public ConsistentBackupSender(
@@ -122,13 +122,16 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     /**
-     * Returns a new number for a backup that this host takes itself. Clients choose their numbers at random instead.
+     * Returns a new ID for a backup that this host starts itself. A backup that a client starts has a random ID
+     * instead, which the client chooses.
      */
     public long newNumber() {
         return numbers.incrementAndGet();
     }
 
-    /** Performs one step of a backup. Completes {@code caller} exactly once, even if the host stops. */
+    /**
+     * Handles one of the requests that make up a backup. Completes {@code caller} exactly once, even if the host stops.
+     */
     public void handle(ConsistentBackupRequest request, Reply<byte[]> caller) {
         long number = newNumber();
         unanswered.put(number, caller);
@@ -273,9 +276,9 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     /**
-     * Responds once the group has withdrawn its undelivered messages to deleted groups. If the backup contained these
-     * messages, an operator would have to handle them after a restore. At the deadline this method responds anyway,
-     * because such a backup is better than none.
+     * Waits until the group no longer has undelivered messages that are addressed to deleted groups, and then responds.
+     * If the backup contained such messages, an operator would have to handle them after a restore. When the deadline
+     * passes, this method responds anyway, because a backup with such messages is better than no backup.
      */
     private void probe(ConsistentBackupSource source, long deleted, long deadlineNanos, Reply<byte[]> reply) {
         if (source.addresses().hasSwept(deleted)

@@ -54,15 +54,19 @@ public final class RestoredRevisionLimiter {
     private boolean otherApplication;
 
     /**
-     * The store's {@code Begin} command for the cluster that the snapshot belongs to, or null if the snapshot records
-     * no cluster.
+     * The cluster ID and oldest revision that were read from the snapshot, with the cluster ID encoded as a
+     * {@code Begin} command. Null if the snapshot has no cluster ID.
      */
     private @Nullable Binding ofSnapshot;
 
     private final List<Binding> ofLog = new ArrayList<>();
 
     /**
-     * A {@code Begin} command, and the store's minimum revision after it if it binds the store to a different cluster.
+     * Describes how a store was assigned to a cluster.
+     *
+     * @param command the encoded {@code Begin} command, which contains the cluster's ID
+     * @param revision the lowest revision that the store has after the command, if the store previously belonged to a
+     *     different cluster
      */
     private record Binding(ByteBuffer command, long revision) {}
 
@@ -129,7 +133,8 @@ public final class RestoredRevisionLimiter {
             return;
         }
         long clusterId = in.readLong();
-        // Skip the limits, the members' advertisements and the leases to reach the oldest revision.
+        // Skip three sections of the snapshot: the size limits, the data that each member has advertised, and the
+        // leases. The store's oldest revision follows them.
         in.skipNBytes(2 * Long.BYTES);
         for (int i = in.readInt(); i > 0; i--) {
             in.skipNBytes(Long.BYTES);
@@ -163,9 +168,11 @@ public final class RestoredRevisionLimiter {
     }
 
     /**
-     * Returns the entry that binds the store to a new cluster.
+     * Returns a log entry that follows {@code last} and contains the store's {@code Begin} command, which assigns the
+     * store to the new cluster.
      *
-     * @throws StartException if the inspected data is not that of a store, or already has large revisions
+     * @throws StartException if the inspected snapshot and entries do not belong to a key-value store, or if the
+     *     store's revision numbers are already large
      */
     public Entry entryAfter(EntryId last, long clusterId, long nowMillis) throws StartException {
         if (otherApplication || (ofSnapshot == null && ofLog.isEmpty())) {

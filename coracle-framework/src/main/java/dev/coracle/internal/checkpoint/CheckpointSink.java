@@ -57,7 +57,8 @@ final class CheckpointSink implements SnapshotStore.Sink {
     /**
      * Creates a sink for one snapshot.
      *
-     * @param worker syncs files in the background; {@link #commit} syncs any that remain
+     * @param worker the executor that syncs received files to disk in the background. {@link #commit} syncs the files
+     *     that the executor has not synced yet
      */
     CheckpointSink(SnapshotStore.Sink snap, CheckpointDirectories.Hold hold, Executor worker, Runnable onLackOfRoom) {
         this.snap = snap;
@@ -117,8 +118,8 @@ final class CheckpointSink implements SnapshotStore.Sink {
         if (receiving != null) {
             receiving.unpacker().finish();
             receiving.sync().finish();
-            // Update the directory's modification time, because at every start the member verifies the checksums of
-            // files that are newer than their directory.
+            // Make the directory's modification time later than that of its files. At every start, the member verifies
+            // the checksums of all files that are newer than their directory, and these files need no such check.
             receiving.temporary().touch();
             hold.publish(receiving.temporary(), receiving.list());
         }

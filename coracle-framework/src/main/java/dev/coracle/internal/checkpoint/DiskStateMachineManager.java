@@ -43,8 +43,8 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     private boolean open;
 
     /**
-     * The most recently pinned snapshot or digest of the state machine, or null if there is none. Checkpoints are not
-     * tracked here.
+     * The most recent point-in-time view that was taken of the state machine, either to write a snapshot or to compute
+     * a digest. Null if there is none. Checkpoints of the state machine's files are not tracked here.
      */
     private @Nullable AbortablePinnedState pin;
 
@@ -53,7 +53,10 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     /** Whether a new checkpoint is being taken in order to replace an oversized one and free disk space. */
     private volatile boolean shrinking;
 
-    /** Whether the newest checkpoint has replaced an oversized one. Such a checkpoint is not replaced again. */
+    /**
+     * Whether the newest checkpoint was taken in order to replace an oversized checkpoint. If so, no further checkpoint
+     * is taken just to save disk space.
+     */
     private volatile boolean shrunk;
 
     /** Fills the empty working directory. */
@@ -163,7 +166,8 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     /**
      * Fills the working directory from a checkpoint, and opens the state machine.
      *
-     * @param rest the rest of the snapshot, which contains the files if it was stored by a version without checkpoints
+     * @param rest the part of the snapshot that follows the file list. It is normally empty. If the snapshot was stored
+     *     by a Coracle version without checkpoint support, it holds the contents of the files
      */
     private void restoreFiles(long index, CheckpointFileList list, PushbackInputStream rest)
             throws IOException, StorageException {
@@ -179,15 +183,15 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
         try {
             open();
         } catch (StorageException e) {
-            // Verify the checkpoint first. If the engine failed on a corrupt file, that error gives the operator better
-            // advice.
+            // The state machine may have failed to open because a file is corrupt. Verify the checksums before
+            // rethrowing, because a checksum error tells the operator more than the state machine's own error.
             checkpoint.verify();
             throw e;
         }
         fileBytes = list.totalBytes();
     }
 
-    /** Closes the state machine, and replaces the contents of the working directory. */
+    /** Closes the state machine, empties its working directory, and lets {@code filler} write the new contents. */
     private void prepare(Filler filler) throws StorageException {
         try {
             close();
@@ -257,9 +261,11 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     }
 
     /**
-     * Captures the state in the snapshot format that on-heap state machines use. If the state machine does not support
-     * that format, the result is normally empty. However, if a member is known to need that format, the result is a
-     * state that throws an explanatory error when it is written.
+     * Captures the state in the snapshot format of on-heap state machines.
+     *
+     * <p>An on-disk state machine need not support that format. If it does not, and no member is known to have an
+     * on-heap state machine, this method returns an empty optional. If such a member exists, this method returns a
+     * placeholder that throws an explanatory exception when it is written.
      */
     private Optional<StateMachine.PinnedState> forHeap() {
         Optional<StateMachine.PinnedState> snapshot = snapshot();

@@ -6,9 +6,10 @@ import dev.coracle.internal.rpc.GroupLocations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The name, type and kind that the application expects a hosted group to have.
+ * The properties that a client expects a hosted group to have.
  *
- * @param set the name of the shard set through which the group is used, or empty
+ * @param kind the kind of application that the group must run, such as the key-value store
+ * @param set the name of the shard set that the client uses the group as part of, or an empty string if there is none
  * @param shards the number of shards in that set, or 0 if unknown
  */
 record ExpectedGroupDescriptor(String name, String type, String kind, String set, int shards) {

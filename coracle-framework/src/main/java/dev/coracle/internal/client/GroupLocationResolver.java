@@ -54,7 +54,10 @@ final class GroupLocationResolver {
         /** Called when the group was found in the cluster of hosts whose ID is {@code rootId}. */
         void found(long rootId, GroupLocations.Location location);
 
-        /** Called when the hosts have confirmed that the group did not exist when the lookup started. */
+        /**
+         * Called if the lookup has found that the group does not exist. The result was true at the start of the lookup;
+         * the group may have been created since.
+         */
         void absent();
 
         /**
@@ -196,8 +199,8 @@ final class GroupLocationResolver {
     }
 
     /**
-     * Deprioritizes the hosts that have no replica of the requested groups, because only a host with a replica knows a
-     * group's leader.
+     * Marks the hosts that have no replica of any requested group, so that later lookups ask those hosts last. Only a
+     * host with a replica of a group knows that group's leader.
      */
     private void suspectBystanders(MembersReply asked, GroupLocations reply) {
         for (Member host : asked.list().members()) {
@@ -215,8 +218,8 @@ final class GroupLocationResolver {
         if (error instanceof ClientLeaderSearch.NoReplyException search) {
             return ReplyCallbacks.failure(search.kind(), text);
         }
-        // A standalone member of an older release accepts every client, and reveals itself only by not knowing the
-        // LOCATE call.
+        // If the server does not know the LOCATE call, it is not a host but a standalone member of an older release.
+        // Such a member accepts connections from any client, so the mistake cannot be detected earlier.
         return RpcCalls.isUnknownKind(CallKind.LOCATE, text)
                 ? ReplyCallbacks.refused(
                         "a single member listens there, not a RaftHost. Use a RaftClient (" + text + ")")

@@ -5,8 +5,8 @@ import dev.coracle.internal.records.LenientResultDecoder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's result codec that removes the wrapping added by {@link Codec#nullable}, if the members report that they
- * use it.
+ * A client-side codec for results. If the members report that they encode results with {@link Codec#nullable}, this
+ * codec removes the prefix byte that {@code nullable} adds. It then decodes the result with the application's codec.
  */
 public final class NullableResultUnwrapper<R extends @Nullable Object>
         implements Codec.LenientForResults<R>, LenientResultDecoder.Delegating {
@@ -14,7 +14,7 @@ public final class NullableResultUnwrapper<R extends @Nullable Object>
     private final Codec<R> wrapped;
     private final ClientClusterBinding cluster;
 
-    @SuppressWarnings("NullAway") // A result is null only if the state machine returned null.
+    @SuppressWarnings("NullAway") // R is nullable whenever the state machine can return null.
     private NullableResultUnwrapper(Codec<R> plain, ClientClusterBinding cluster) {
         this.plain = plain;
         this.wrapped = Codec.nullable(plain);

@@ -40,7 +40,7 @@ public record ProposeWithIndexTask<R extends @Nullable Object>(
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The cast is safe: the state machine's results have type R.
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<Applied<R>> reply) {
         if (ProposeTask.refusesEmpty(data, reply)) {
             return;

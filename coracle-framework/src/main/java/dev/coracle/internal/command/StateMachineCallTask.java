@@ -11,9 +11,11 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A task that calls the leader's {@code DecidingStateMachine}.
+ * A request that is passed directly to the {@code DecidingStateMachine} on the leader, instead of being proposed as a
+ * command.
  *
- * @param receiver handles the call on the leader; null in a client, or if the state machine accepts no calls
+ * @param receiver the handler of the request on the leader. Null in a client, and if the state machine accepts no such
+ *     requests
  */
 public record StateMachineCallTask<R extends @Nullable Object>(
         byte[] request, Mode mode, Codec<R> results, StateMachineCallTask.@Nullable Receiver<R> receiver)

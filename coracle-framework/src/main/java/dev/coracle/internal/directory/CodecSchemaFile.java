@@ -39,7 +39,7 @@ public final class CodecSchemaFile {
     private final DataDirectory directory;
     private final Path path;
 
-    /** The schema to store for this start, or null if the file needs no change. */
+    /** The schema that {@code store} will write to the file, or null if the file is already up to date. */
     private volatile @Nullable CodecSchema changed;
 
     /**
@@ -87,8 +87,9 @@ public final class CodecSchemaFile {
             if (stored != null && directory.holdsAnyLog()) {
                 requireCompatible(stored, shape, settings);
                 if (!settings.namedCodecs.isEmpty()) {
-                    // Keep removed types and fields in the stored schema. Values of named codecs are not decoded at
-                    // startup, so the stored data may still use them.
+                    // Merge the two schemas, so that the file still lists the types and fields that the application has
+                    // removed. Stored data may still use them. That would go unnoticed at startup, because the values
+                    // of the additional codecs in namedCodecs are not decoded then.
                     CodecSchema union = CodecSchemaMerger.of(stored, shape);
                     changed = union.equals(stored) ? null : union;
                     return;
@@ -102,9 +103,11 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Returns the codecs to check besides those of commands and results: the named codecs and the codecs of event
-     * topics. Topics are included because unpublished events are kept across a deployment. On a host, all topics are
-     * included for every group type with effects, since any such group may publish to any topic.
+     * Returns the codecs whose schemas are checked in addition to the command and result codecs. These are the codecs
+     * in {@code settings.namedCodecs} and the codecs of the event topics.
+     *
+     * <p>Topics are checked because a new release must decode the events that the previous release has not published
+     * yet. On a host, every group that can emit events may use any topic, so all of the host's topics are included.
      */
     private static Map<String, Codec<?>> furtherCodecsOf(MemberConfiguration<?, ?, ?> settings) {
         Map<String, Codec<?>> codecs = new HashMap<>(settings.namedCodecs);
@@ -116,17 +119,18 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Stores the checked schema. Called just before the node runs, so that a start that fails earlier leaves the file
-     * unchanged.
+     * Writes the application's schema to the file, if {@code check} found that the file needs an update. Called just
+     * before the node starts running, so that a startup that fails earlier leaves the file unchanged.
      */
     public void store() {
         write(changed);
     }
 
     /**
-     * Undoes {@link #store} after the member has failed to decode its data. If the application's schema had dropped
-     * types or fields, the data probably still uses them. The previous schema is therefore written back, so that their
-     * positions cannot be reused for something else.
+     * Undoes {@link #store} after the member has failed to decode its data. This has an effect only if the
+     * application's schema lacks some types or fields of the previous schema. The data probably still contains those
+     * types or fields. Writing the previous schema back prevents a later release from reusing their positions for
+     * something else.
      */
     public void onUndecodableData() {
         write(beforeRollback);
@@ -145,8 +149,8 @@ public final class CodecSchemaFile {
             LOG.warn("{} accepts these changes, and can be removed now: {}", setting, text);
         } else if (changes.stream().noneMatch(SchemaCompatibilityChecker.Change::moved)
                 && NodeStartHistory.wasLastWrittenByOlderVersion(disk, directory.path())) {
-            // Only warn, because the stored schema may be outdated: an older Coracle release, which does not update the
-            // file, has run here since it was written.
+            // Only warn, because the stored schema may be outdated. An older Coracle release has used this directory
+            // since the schema file was written, and that release does not update the file.
             LOG.warn(
                     "{} may be outdated, since an older Coracle ran here, so these changes are accepted: {}",
                     path,

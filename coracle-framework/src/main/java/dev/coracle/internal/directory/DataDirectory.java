@@ -27,7 +27,7 @@ public final class DataDirectory implements AutoCloseable {
     /** The path reported for an in-memory node. */
     private static final Path IN_MEMORY_PATH = Path.of("memory");
 
-    /** A disk with less free space counts as full. */
+    /** The amount of free space, in bytes, below which the disk is considered full. */
     private static final int FULL_BYTES = 64 << 10;
 
     /** The disk, or null for an in-memory node, in which case {@link #parts} and {@link #locks} are null too. */
@@ -52,14 +52,15 @@ public final class DataDirectory implements AutoCloseable {
     private final MarkerFile awaitsVote;
 
     /**
-     * The marker file that exists on a newly joined host until the groups have replaced the replicas that were on
-     * previously lost hosts.
+     * The marker file that a newly joined host keeps while it waits for the cluster to replace the replicas of lost
+     * hosts. The file is deleted when all those replicas have been replaced.
      */
     private final MarkerFile awaitsCopies;
 
     /**
      * The marker file that exists if this node bootstrapped its cluster alone. It is created before the cluster file.
-     * Its value is returned by {@link #stoppedBy}.
+     * If an existing cluster later makes this node stop, the marker also stores that cluster's ID; see
+     * {@link #stoppedBy}.
      */
     private final MarkerFile founder;
 
@@ -69,7 +70,10 @@ public final class DataDirectory implements AutoCloseable {
      */
     private final MarkerFile restoring;
 
-    /** The marker that lists the IDs of other members that are known to run format level 1. */
+    /**
+     * The marker file that lists the IDs of the other members that are known to support only the first version of
+     * Coracle's data format (format level 1).
+     */
     private final MarkerFile firstLevel;
 
     /**
@@ -86,7 +90,10 @@ public final class DataDirectory implements AutoCloseable {
     /** Whether the directory has been closed. Guarded by {@code this}. */
     private boolean closed;
 
-    /** The future that must complete before {@link #close} unlocks the directory. Guarded by {@code this}. */
+    /**
+     * A future that completes when the state machine can no longer write to this directory. After {@link #close}, the
+     * directory stays locked until then. Guarded by {@code this}.
+     */
     private CompletableFuture<?> lastWriter = CompletableFuture.completedFuture(true);
 
     private DataDirectory(
@@ -156,7 +163,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    /** Locks the subdirectories that are links or mount points. See {@link DirectoryLocks#lockParts}. */
+    /** Locks each subdirectory that is a symbolic link or a mount point. See {@link DirectoryLocks#lockParts}. */
     public synchronized void lockParts(boolean onDisk) throws StartException, StorageException {
         if (locks != null) {
             locks.lockParts(onDisk);
@@ -170,15 +177,16 @@ public final class DataDirectory implements AutoCloseable {
                         .forEach(marker -> marker.recognize(name));
             }
             if (waiting.value() != null) {
-                // Sync the marker, because the process that created it may have crashed before syncing it.
+                // Sync the directory to make the "waiting" marker file durable. The process that created the file may
+                // have crashed before doing so.
                 storage.syncDirectory(path);
             }
         } catch (IOException e) {
             throw ClusterIdentityFile.ioFailure("list", path, e);
         }
         if (file != null && isRestoring()) {
-            // A restore crashed right after writing the cluster file. Make that file durable before removing the
-            // marker.
+            // Both the cluster file and the "restoring" marker file exist, so a restore crashed just after its last
+            // step, which writes the cluster file. Make the cluster file durable, and then remove the marker file.
             file.write(storage, path);
             restoring.set(null);
         }
@@ -257,19 +265,22 @@ public final class DataDirectory implements AutoCloseable {
         return changed;
     }
 
-    /** Durably raises the lowest version that may run in this directory. */
+    /** Durably raises the minimum version that a process needs in order to use this directory. */
     public synchronized void raiseFloor(CompatibilityVersion floor) throws StorageException {
         requireOpen();
         ClusterIdentityFile raised = member().withFloor(floor);
         if (disk != null) {
-            // Write the file even if nothing changes, because an earlier process may have crashed before its write was
-            // durable.
+            // Write the cluster file even if the minimum version is unchanged. An earlier process may have written the
+            // same version, but crashed before the file was durable.
             raised.write(disk, path);
         }
         file = raised;
     }
 
-    /** Returns the IDs of the members that were last seen running {@link CompatibilityVersion#FIRST_LEVEL}. */
+    /**
+     * Returns the IDs of the members that, when last seen, supported only the first version of Coracle's data format
+     * ({@link CompatibilityVersion#FIRST_LEVEL}).
+     */
     public List<Long> firstLevelMembers() {
         return Stream.of(Objects.requireNonNullElse(firstLevel.value(), "").split(",", -1))
                 .filter(id -> id.matches("[0-9a-f]{1,16}"))
@@ -277,7 +288,10 @@ public final class DataDirectory implements AutoCloseable {
                 .toList();
     }
 
-    /** Durably sets {@link #firstLevelMembers}. Does nothing once the directory is closed. */
+    /**
+     * Durably records the IDs of the members that support only the first version of Coracle's data format; see
+     * {@link #firstLevelMembers}. Does nothing once the directory is closed.
+     */
     public synchronized void setFirstLevelMembers(List<Long> ids) throws StorageException {
         if (!closed) {
             firstLevel.set(
@@ -321,7 +335,10 @@ public final class DataDirectory implements AutoCloseable {
         return awaitsCopies.value() != null;
     }
 
-    /** Durably sets {@link #awaitsCopies()}. Does nothing once the directory is closed. */
+    /**
+     * Durably records whether this newly joined host is waiting for the replicas of lost hosts to be replaced; see
+     * {@link #awaitsCopies()}. Does nothing once the directory is closed.
+     */
     public synchronized void setAwaitsCopies(boolean awaits) throws StorageException {
         if (!closed) {
             awaitsCopies.set(awaits ? "" : null);
@@ -336,7 +353,10 @@ public final class DataDirectory implements AutoCloseable {
         return founder.value() != null;
     }
 
-    /** Durably sets {@link #isFounder}, and clears {@link #stoppedBy}. */
+    /**
+     * Durably records whether this member bootstrapped its cluster alone; see {@link #isFounder}. Also clears the
+     * cluster ID that {@link #stoppedBy} returns.
+     */
     public synchronized void setFounder(boolean isFounder) throws StorageException {
         requireOpen();
         founder.set(isFounder ? "" : null);
@@ -362,9 +382,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Returns the directory ID (incarnation) that this still empty directory has reported to other processes, or 0 if
-     * it has reported none. The ID must be kept, because those processes may already have bootstrapped a cluster with
-     * it.
+     * Returns the directory ID (incarnation) that this node reported to other processes while the directory was still
+     * empty, or 0 if it has reported none. The node must keep using this ID after a restart, because the other
+     * processes may already have bootstrapped a cluster whose member list contains it.
      */
     public long promisedIncarnation() {
         String value = waiting.value();
@@ -372,9 +392,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Durably sets {@link #promisedIncarnation}. The value must be reset to 0 before a node runs in this directory.
-     * Otherwise, if the directory later lost its other files, it could rejoin under the same member ID with an empty
-     * log.
+     * Durably records the directory ID (incarnation) that this node has reported to other processes while waiting to
+     * bootstrap or join a cluster; see {@link #promisedIncarnation}.
+     *
+     * <p>The caller must reset the ID to 0 before the node starts running. If the ID were kept and the directory later
+     * lost its other files, the node could rejoin as the same member but with an empty log.
      */
     public synchronized void setPromisedIncarnation(long incarnation) throws StorageException {
         requireOpen();
@@ -392,9 +414,11 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Marks the directory as being restored until {@link #setClusterFile}, and deletes the remains of an unfinished restore.
+     * Prepares this directory for a restore from a backup. Creates a marker file that shows that a restore is in
+     * progress, and deletes any files left by an earlier, unfinished restore. {@link #setClusterFile} removes the
+     * marker file.
      *
-     * @throws StartException if the directory holds other data
+     * @throws StartException if the directory contains data that is not from an unfinished restore
      */
     public synchronized void beginRestore() throws StartException, StorageException {
         DataSubdirectories stored = Objects.requireNonNull(parts);
@@ -420,14 +444,14 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Records that another member has accepted a connection from this run of the node, and therefore knows the ID of
-     * its latest start.
+     * Records that another member has accepted a connection from this node since this node last started. That member
+     * therefore knows the random ID that identifies this node's latest startup.
      */
     public void startAdmitted() {
         starts.startAdmitted();
     }
 
-    /** Returns whether there is a snapshot. */
+    /** Returns whether this directory contains a snapshot. */
     public boolean holdsSnapshot() throws StorageException {
         return parts != null && parts.holdsSnapshot();
     }

@@ -122,8 +122,9 @@ final class HostAssembler implements MultiGroupHostingHooks {
     }
 
     /**
-     * Stops the host after a failure in a thread pool. Unwraps a {@link StorageException}, which the log's housekeeping
-     * has to wrap because it is checked.
+     * Stops the host after a task in a thread pool has thrown. The log's background task wraps a checked
+     * {@link StorageException} in an {@code IllegalStateException}. This method unwraps it, so that the storage failure
+     * is reported as the cause.
      */
     private void onPoolFailure(Throwable thrown) {
         Throwable cause =
@@ -133,7 +134,10 @@ final class HostAssembler implements MultiGroupHostingHooks {
         parts().resources().lifecycle.fail(cause);
     }
 
-    /** Returns a copy of the runtime environment that uses the root group's threads. */
+    /**
+     * Returns the runtime environment for the root group. It has the host's clock, disk and network, but the root
+     * group's own threads.
+     */
     World rootWorld() {
         return new World(world.clock(), world.disk(), world.random(), pools.forGroup("root", true), world.networks());
     }
@@ -161,7 +165,7 @@ final class HostAssembler implements MultiGroupHostingHooks {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The root group runs the catalogue.
+    @SuppressWarnings("unchecked") // The root group's state machine is always the catalog of groups.
     public void assemble(
             GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, LateBoundNetwork network)
             throws StartException, StorageException {
@@ -211,7 +215,8 @@ final class HostAssembler implements MultiGroupHostingHooks {
                 directory,
                 resources,
                 settings.startTimeoutNanos());
-        // Wait until the root group's log has been replayed, because only then is it known which hosts were lost.
+        // Start watching for the replacement of lost hosts' replicas only after the root group's log has been replayed.
+        // Until then, this host does not know which hosts were lost.
         var unused = following.thenRun(() -> resources.worker.execute(copies::watch));
         HostHealth health = new HostHealth(
                 root.node().id(),

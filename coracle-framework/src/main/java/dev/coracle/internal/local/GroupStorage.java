@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface GroupStorage {
     /**
-     * Opens the snapshot store and prepares to open the log. Called once.
+     * Opens the snapshot store, and returns it together with the means to open the log later. Called once.
      *
-     * @param machine the state machine that takes and restores snapshots if the state is kept on the heap
-     * @param member the services that a disk-based state machine needs. Unused if the state is kept on the heap
+     * @param machine the member's state machine. For an on-heap state machine, it is used to take and restore snapshots
+     * @param member the services that an on-disk state machine needs; unused for an on-heap state machine
      */
     MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
             throws StorageException;
@@ -52,8 +52,8 @@ public interface GroupStorage {
     void keepLockedUntil(CompletableFuture<?> released);
 
     /**
-     * Returns the store in which the member records the log indexes for which its effects (events, messages and timers)
-     * matched the digests in the log.
+     * Returns the persistent record of the log entries whose effects (events, messages and timers) this member has
+     * verified against the checksums in the log.
      */
     VerifiedDigestIndexStore agreements();
 

@@ -41,8 +41,8 @@ public final class MemberAddressTracker implements GroupAddressBook {
     private final MemberTiming timing;
 
     /**
-     * The addresses that members have reported themselves and that differ from the log, by member ID. Guarded by
-     * {@code this}.
+     * The address that each member has reported for itself, by member ID. Contains only addresses that differ from the
+     * address in the Raft log. Guarded by {@code this}.
      */
     private final Map<Long, String> reportedAddresses = new HashMap<>();
 
@@ -130,7 +130,10 @@ public final class MemberAddressTracker implements GroupAddressBook {
         network.setPeer(id, address);
     }
 
-    /** Calls both the logged and the reported address, and retries until the member responds at one of them. */
+    /**
+     * Finds out whether a member listens at the address in the Raft log or at the address that it has reported itself.
+     * Calls both addresses, and retries until the member responds at one of them.
+     */
     private void probe(long id) {
         String logged = logged(id);
         String reported;

@@ -37,8 +37,8 @@ public final class MembershipView {
     }
 
     /**
-     * Returns the last applied membership. If none has been applied yet, returns the members that are recorded outside
-     * the log.
+     * Returns the members according to the last membership change that this member has applied. If it has applied none
+     * yet, returns the members whose addresses it has recorded locally.
      */
     public List<Member> members() {
         Membership membership = replica.membership();

@@ -118,7 +118,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     /** Reads the log for backups. Set by {@link #prepare}. */
     private volatile ConsistentBackupSource.@Nullable Log log;
 
-    /** Opens the snapshots and assembles the components. Nothing runs yet. */
+    /** Opens the member's snapshot store and creates its components, without starting any of them. */
     public GroupEngine(
             MemberConfiguration<C, R, S> settings, MemberResources resources, RaftNodeHolder node, GroupContext context)
             throws StorageException {
@@ -278,9 +278,9 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     }
 
     private CommandSender<C, R> newCommands() {
-        // The nonce only has to make session IDs unique across clusters, because the log index makes them unique within
-        // one. The data directory's ID alone is not enough, because a cluster that is recovered from this directory
-        // keeps that ID.
+        // A session ID consists of a log index, which is unique within a cluster, and this nonce, which must differ
+        // between clusters. The nonce combines the data directory's ID with the cluster ID. The directory's ID alone is
+        // not enough, because a new cluster that is recovered from this directory has the same directory ID.
         long nonce = context.identity().incarnation() ^ context.identity().clusterId();
         return new CommandSender<>(
                 new CommandSender.Options<>(
@@ -372,7 +372,10 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                 delayNanos);
     }
 
-    /** Sets the shutdown order, and returns the object that starts the node. Called once, before any RPC can arrive. */
+    /**
+     * Registers the order in which this member's components are closed at shutdown, and returns the object that starts
+     * the Raft node. Called once, before any RPC can arrive.
+     */
     public RaftNodeStarter prepare() throws StartException {
         MemberLifecycle lifecycle = resources.lifecycle;
         MemberTiming timing = resources.timing;
@@ -483,7 +486,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return effects;
     }
 
-    /** Returns this replica's source for a backup that is consistent across a host's groups. */
+    /** Returns the object through which a multi-group backup reads this replica's snapshot and log entries. */
     public ConsistentBackupSource cutSource(Runnable releaseFiles) {
         return new ConsistentBackupSource(
                 backups,

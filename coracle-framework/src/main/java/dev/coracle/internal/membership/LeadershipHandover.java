@@ -63,8 +63,9 @@ public final class LeadershipHandover {
     }
 
     /**
-     * Transfers leadership to another voter if this node leads, so that stopping it does not leave the cluster
-     * leaderless. The future completes with the transfer, after at most an election timeout.
+     * Transfers leadership to another voter if this node is the leader, so that stopping this node does not leave the
+     * cluster without a leader. The returned future completes when the transfer has succeeded or failed, which takes at
+     * most one election timeout.
      */
     public CompletableFuture<?> handOver() {
         LeaderTaskContext local = context.get();

@@ -44,8 +44,9 @@ public record RemoveMemberTask(long id) implements VoidLeaderTask {
             ConfState configuration = members.configuration();
             boolean lastVoter = configuration.voters().stream().allMatch(voter -> voter == id);
             if (!configuration.contains(id)) {
-                // The member is already removed, but still wait until no hosted group uses it. A replaced host is
-                // removed from the root group before its replicas have been moved.
+                // The member has already been removed from this group. If it is a host, other groups may still have
+                // replicas on it, because a replaced host is removed from the root group before its replicas are moved.
+                // Wait until no such replica is left.
                 local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
             } else if (lastVoter) {
                 reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(id)

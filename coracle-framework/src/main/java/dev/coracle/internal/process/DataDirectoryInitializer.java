@@ -109,8 +109,9 @@ final class DataDirectoryInitializer {
     }
 
     /**
-     * Asks the other members whether this member was removed, so that it can rejoin as a new member. This is done only
-     * with the {@code founders} setting, which lets a process bootstrap, restart or rejoin with the same configuration.
+     * Asks the other members whether this member has been removed from the cluster, in which case it will rejoin as a
+     * new member. Returns false without asking unless the member is configured with {@code founders} (the list of
+     * initial members). Only that setting lets a process bootstrap, restart and rejoin with the same configuration.
      */
     private boolean wasRemoved(ClusterIdentityFile found) throws StartException {
         if (!(settings.mode instanceof MemberConfiguration.Mode.Founders)

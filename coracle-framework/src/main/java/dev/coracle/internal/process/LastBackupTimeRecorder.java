@@ -50,7 +50,7 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
     private final RequestTimer timer;
     private final MemberTiming timing;
 
-    // The following fields are guarded by this.
+    // The following fields are guarded by this object's lock.
     private long knownMillis;
     private long nextExchangeNanos;
 

@@ -22,19 +22,26 @@ import org.jspecify.annotations.Nullable;
 public interface MultiGroupHostingHooks {
     MultiGroupHostingHooks SINGLE = new MultiGroupHostingHooks() {};
 
-    /** Returns the root group's stores, or null if the root group has the data directory to itself. */
+    /**
+     * Returns the log and snapshot stores that the root group should use on a multi-group host. Returns null for a
+     * standalone member, which uses the default stores in its data directory.
+     */
     default @Nullable MemberLogAndSnapshotStores rootStores(StateMachine<?, ?> machine) {
         return null;
     }
 
     /**
-     * Returns the membership policy that the root group's leader applies if the cluster uses Coracle's native protocol.
+     * Returns the policy that the root group's leader applies to membership changes. It is used only if the cluster
+     * runs Coracle's native protocol.
      */
     default LeaderMembershipPolicy leaderRules() {
         return new NativeMembershipPolicy();
     }
 
-    /** Called once the root group is assembled, before the port opens. */
+    /**
+     * Creates the components that the additional groups need. Called after the root group's components have been
+     * created, and before the process starts listening on its port.
+     */
     default void assemble(
             GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, LateBoundNetwork network)
             throws StartException, StorageException {}
@@ -61,6 +68,6 @@ public interface MultiGroupHostingHooks {
      */
     default void stopGroups() {}
 
-    /** Closes the files that the groups share, just before the directory is unlocked. */
+    /** Closes the files that the groups share. Called at shutdown, just before the data directory is unlocked. */
     default void closeFiles() {}
 }

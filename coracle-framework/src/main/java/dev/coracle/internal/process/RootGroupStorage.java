@@ -24,7 +24,10 @@ import dev.coracle.wal.WalOptions;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The storage of the root group, which uses the data directory itself. */
+/**
+ * The storage of a process's root group, which is the only group of a standalone member, or the group that manages a
+ * cluster of hosts. Its files are stored directly in the data directory.
+ */
 record RootGroupStorage(
         MemberConfiguration<?, ?, ?> settings,
         World world,
@@ -83,15 +86,16 @@ record RootGroupStorage(
         shape.store();
         ClusterIdentityFile.State state = directory.member().state();
         if (state == ClusterIdentityFile.State.NEW) {
-            // Record that the node may vote from now on. If its log is later found to be empty, the log was lost, and
-            // the node must not start as if it were new.
+            // The node may vote from now on, so record in the cluster file that it is no longer new. If a later start
+            // finds an empty log, it then knows that the log was lost, and refuses to start as a new node.
             directory.change(known -> known.withState(
                     known.isFirstMember() ? ClusterIdentityFile.State.MEMBER : ClusterIdentityFile.State.JOINING));
         }
         if (state == ClusterIdentityFile.State.JOINING && term == 0) {
-            // This node has never run as a member, so any snapshot that lists it is left over from an interrupted
-            // transfer from a leader. Delete those to make room for the next transfer. Keep all other snapshots,
-            // because they were in the directory before and may be the last copy of some state.
+            // This node has never run as a member. Any snapshot whose membership includes this node must therefore be
+            // left over from an interrupted transfer from a leader. Delete such snapshots to make room for the next
+            // transfer. Keep all other snapshots: they were already in the directory before this node tried to join,
+            // and may be the last copy of some state.
             ClusterIdentityFile self = directory.member();
             stores.deleteSnapshotsNaming(self.id(), self.incarnation());
         }

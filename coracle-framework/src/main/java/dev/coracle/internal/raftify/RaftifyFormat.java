@@ -99,7 +99,7 @@ public final class RaftifyFormat implements LogFormat {
         return EntryInfo.of(index, null);
     }
 
-    // ---- entries that another leader appends for this node
+    // ---- proposals that this node has forwarded to the leader
 
     /**
      * Registers a callback that receives the result of the entry with the given context once that entry is applied
@@ -129,7 +129,7 @@ public final class RaftifyFormat implements LogFormat {
 
     private static long sequenceOf(byte[] context) {
         try {
-            // raftify also ignores trailing bytes.
+            // Decode only the first eight bytes and ignore the rest, as raftify does.
             return Bincode.decodeU64(Arrays.copyOf(context, Long.BYTES));
         } catch (CodecException e) {
             throw new IllegalStateException("cannot decode an 8-byte sequence number", e);
@@ -138,19 +138,22 @@ public final class RaftifyFormat implements LogFormat {
 
     // ---- members
 
-    /** Records member addresses. Addresses in later log entries take precedence. */
+    /**
+     * Records member addresses that were learned from a source other than the log. If a later log entry contains an
+     * address for the same member, the log's address takes precedence.
+     */
     void learn(Map<Long, String> found) {
         addresses.putAll(found);
     }
 
-    /** Returns a member's address as learned outside the log, or null if unknown. */
+    /** Returns the address that {@code learn} has recorded for a member, or null if there is none. */
     public @Nullable String addressOf(long id) {
         return addresses.get(id);
     }
 
     /**
-     * Returns the member table for a configuration, with missing addresses filled in from those learned outside the
-     * log.
+     * Returns the table of members for a Raft configuration. If {@code before} has no address for a member, the address
+     * that {@code learn} has recorded is used.
      */
     MemberTable table(ConfState configuration, MemberTable before) {
         SortedMap<Long, MemberTable.Details> updates = MemberIds.byId();
@@ -167,7 +170,8 @@ public final class RaftifyFormat implements LogFormat {
     public Bytes changeContext(List<MemberTable.Details> known) {
         List<InetSocketAddress> perChange = new ArrayList<>();
         for (MemberTable.Details member : known) {
-            // raftify crashes unless every change has an address, even a removal, which does not use it.
+            // raftify crashes on a membership change that has no address, even if the change is a removal and needs
+            // none. So send a placeholder if the address is unknown.
             perChange.add(member.address().isEmpty() ? NO_ADDRESS : SocketAddresses.parse(member.address()));
         }
         return Bytes.of(Bincode.encodeAddresses(perChange));

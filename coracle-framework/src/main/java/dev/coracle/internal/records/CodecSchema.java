@@ -67,8 +67,9 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
     }
 
     /**
-     * Returns the schema of a member's codecs for commands, results and state, and of the further codecs in the map.
-     * The map's keys name the purpose of each codec. Older versions ignore codecs whose key they do not know.
+     * Returns the combined schema of a member's command, result and state codecs, and of the additional codecs in
+     * {@code further}. Each key of that map is a name that says what the codec is used for. When an older Coracle
+     * version reads the schema, it ignores the codecs whose names it does not know.
      */
     public static CodecSchema of(
             Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> further) {

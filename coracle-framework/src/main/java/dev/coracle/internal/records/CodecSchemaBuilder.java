@@ -63,7 +63,8 @@ final class CodecSchemaBuilder {
         if (known != null) {
             return known;
         }
-        // Reserve the type's index before adding its parts, which may refer back to it.
+        // Add a placeholder for the type before adding its components, because the components of a recursive type refer
+        // back to the type's index.
         CodecSchema.Type bare =
                 new CodecSchema.Type(kind(type.raw()), type.raw().getSimpleName(), List.of());
         types.add(bare);

@@ -23,7 +23,8 @@ final class SealedInterfaceEncoding extends TypeEncoding.Reference {
         for (ResolvedJavaType subtype : generic.permitted()) {
             String name = subtype.raw().getSimpleName();
             Permitted permitted = new Permitted(name, types.of(subtype, name));
-            // Several interfaces may permit the same type.
+            // The same subtype can occur more than once, if several nested sealed interfaces permit it. That is not a
+            // name clash.
             boolean first = byClass.putIfAbsent(subtype.raw(), permitted) == null;
             if (first && byName.put(name, permitted) != null) {
                 throw new IllegalArgumentException(type.getSimpleName() + ": it permits two types with the name " + name

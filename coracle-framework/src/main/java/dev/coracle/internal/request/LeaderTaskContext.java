@@ -77,12 +77,18 @@ public record LeaderTaskContext(
         }
     }
 
-    /** Fails {@code reply} and returns true if the dialect does not support sessions. */
+    /**
+     * Checks whether the cluster's wire protocol lacks support for client sessions. If so, fails {@code reply} and
+     * returns true.
+     */
     public boolean refusesSessions(Reply<?> reply) {
         return refuses(rules.whyNoSessions(), reply);
     }
 
-    /** Fails {@code reply} and returns true if the dialect does not support incarnations. */
+    /**
+     * Checks whether the cluster's wire protocol lacks support for incarnations, which are the IDs of the members' data
+     * directories. If so, fails {@code reply} and returns true.
+     */
     public boolean refusesIncarnations(Reply<?> reply) {
         return refuses(rules.whyNoIncarnations(), reply);
     }
@@ -127,8 +133,8 @@ public record LeaderTaskContext(
     }
 
     /**
-     * Transfers leadership after pausing the leader's background work. Waits at most half an election timeout for that
-     * work to finish.
+     * Transfers leadership to {@code target}. First pauses the leader's background work, and waits up to half an
+     * election timeout for the work in progress to finish.
      */
     public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
         LeaderBackgroundWork work = ownWork;

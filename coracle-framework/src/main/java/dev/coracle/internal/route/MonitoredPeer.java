@@ -47,7 +47,10 @@ public final class MonitoredPeer {
      */
     final long clusterId;
 
-    /** The member in the peer's process to which pings are sent. */
+    /**
+     * The group member in the remote process that receives the pings. On a multi-group host, this is the member of the
+     * root group.
+     */
     private final TargetMember root;
 
     /** The calls that await a response from this peer. The thread that removes a call must report its outcome. */
@@ -169,8 +172,9 @@ public final class MonitoredPeer {
     }
 
     void onError(Throwable error) {
-        // Treat an OVERLOADED error as a sign of life only if no calls are overdue. Overdue calls may have exhausted
-        // this sender's own limit, which causes the same error.
+        // An OVERLOADED error normally comes from the peer, and so proves that the peer is alive. But if calls are
+        // overdue, they may have exhausted this process's own limit on pending calls, which causes the same error
+        // locally.
         if (!hasOverdueTries && RpcCalls.is(CallException.Kind.OVERLOADED, error)) {
             markAlive();
         }
@@ -259,8 +263,8 @@ public final class MonitoredPeer {
     }
 
     private synchronized boolean maybeUnwatch(Object own) {
-        // Clear the token before checking for pending calls, so that a concurrently added call is never left
-        // unmonitored.
+        // Set chain to null, which marks the peer as unmonitored, before checking for pending calls. A call that is
+        // added concurrently is then either seen by the check, or restarts the monitoring itself.
         chain = null;
         if (!pending.isEmpty()) {
             chain = own;

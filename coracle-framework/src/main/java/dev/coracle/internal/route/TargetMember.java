@@ -19,8 +19,8 @@ public final class TargetMember {
     private final RequestSenderContext sender;
 
     /**
-     * The latest status that the member has reported, or null if there is none. The status is discarded when the query
-     * that it reported as slow completes.
+     * The latest status that the member has reported, or null if there is none. If the status reports a slow query, the
+     * status is discarded when that query completes.
      */
     volatile @Nullable Report report;
 

@@ -28,17 +28,22 @@ public record GroupTypeSettings<C, R extends @Nullable Object, S extends StateMa
         List<Function<String, ? extends RaftListener>> listeners,
         boolean ownApplier) {
     /**
-     * The application's objects for one replica: its state machine, the service that owns it, and that service's
-     * command check.
+     * The objects that the application creates for one replica.
+     *
+     * @param machine the state machine
+     * @param service the service that owns the state machine
+     * @param check the service's validation of commands
      */
     public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
 
     /**
-     * Returns a copy of these settings with the {@code addsNoEffects} predicate of {@code declared}, the group type as
-     * the host declared it. A client that runs inside a host must evaluate the host's predicate itself, because the
-     * leader may not decode and check that client's commands again.
+     * Returns a copy of these settings that uses the {@code addsNoEffects} predicate of {@code declared}, which is the
+     * group type as the host declared it.
+     *
+     * <p>The copy is meant for a client that runs inside a host. The leader may accept such a client's commands without
+     * decoding and checking them again. The client must therefore apply the same predicate as the host.
      */
-    @SuppressWarnings("unchecked") // Types with the same name are assumed to have the same command class.
+    @SuppressWarnings("unchecked") // Group types with the same name are assumed to have the same command class.
     public GroupTypeSettings<C, R, S> withAddsNoEffectsOf(GroupTypeSettings<?, ?, ?> declared) {
         MemberConfiguration<C, R, S> copy = template.copy();
         copy.addsNoEffects = (Predicate<? super C>) declared.template.addsNoEffects;

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 public record StoreReservedSettingsTracker(List<String> calls) {
     public static final StoreReservedSettingsTracker NONE = new StoreReservedSettingsTracker(List.of());
 
-    /** Returns a copy that also records a call for the given setting. */
+    /** Returns a copy of this tracker that records one more call of the builder method for the given setting. */
     public StoreReservedSettingsTracker with(String setting) {
         return new StoreReservedSettingsTracker(
                 Stream.concat(calls.stream(), Stream.of(setting)).toList());

@@ -37,7 +37,10 @@ public final class UnusedSettingsDetector {
         return replica;
     }
 
-    /** Returns a warning for each setting of the host that has no effect. Valid once the host has started. */
+    /**
+     * Returns a warning for each of the host's settings that has no effect. The result is reliable only after the host
+     * has started its replicas.
+     */
     public List<String> ofHost() {
         List<String> found = new ArrayList<>(ofMember(host));
         if (!host.publishers.isEmpty() && !hasEffects) {

@@ -73,7 +73,9 @@ public final class AppliedEntryHashChain {
 
     private final AtomicLong index = new AtomicLong();
 
-    /** The earliest point of the hash chain that is known, which also records the index at which hashing started. */
+    /**
+     * The oldest index and hash that this member knows. Its {@code origin} is the log index at which hashing started.
+     */
     private volatile Point first = Point.BEGIN;
 
     /** A sequence lock: incremented before and after a restore, so it is odd during one. */
@@ -88,8 +90,9 @@ public final class AppliedEntryHashChain {
     private volatile @Nullable Point watchedPoint;
 
     /**
-     * A hash from the leader that cannot be compared with this member's, because the two started hashing at different
-     * indexes. This chain continues from the leader's hash when it reaches that hash's index. Null if there is none.
+     * A hash from the leader that this member will adopt as its own when it reaches the hash's log index, or null if
+     * there is none. This is needed if the two members started hashing at different indexes, because their hashes could
+     * otherwise never be compared.
      */
     private volatile @Nullable Point successor;
 
@@ -109,18 +112,18 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Adds an entry to the hash with a special marker, because other members may have expired different client sessions
-     * and so may apply the entry differently. See {@link ClientSessionTable#isExpiryUncertain}. If only some members
-     * are in this situation, their hashes differ from the others', and they are detected as diverged. Must be called on
-     * the applier thread.
+     * Adds an entry that other members may apply differently, because they may have expired different client sessions;
+     * see {@link ClientSessionTable#isExpiryUncertain}. Such an entry is hashed differently from a normal entry. If
+     * only some members add the entry with this method, the members' hashes therefore differ, and a divergence is
+     * reported. Must be called on the applier thread.
      */
     void addUncertain(long newIndex, long term, byte[] data) {
         add(newIndex, term, UNCERTAIN_ENTRY, data);
     }
 
     /**
-     * Adds an entry whose command was skipped. The hash then differs from that of members that applied the command.
-     * Applier thread only.
+     * Adds an entry whose command this member has skipped instead of applying it. From then on, this member's hash
+     * differs from the hash of any member that applied the command. Must be called on the applier thread.
      */
     void addSkipped(long newIndex, long term, byte[] data) {
         add(newIndex, term, SKIPPED_ENTRY, data);
@@ -168,8 +171,8 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Saves the current hash as the hash at the watched index {@code target}, just before the chain moves past that
-     * index. Saves nothing if the chain has already passed it.
+     * Saves the current hash as the result for {@code target}, the log index that was passed to {@code watch}. Called
+     * just before an entry with a higher index is hashed. Saves nothing if such an entry has already been hashed.
      */
     private void saveWatched(long target) {
         if (index() <= target) {
@@ -188,7 +191,7 @@ public final class AppliedEntryHashChain {
         return index << 32 | (hash & 0xffff_ffffL);
     }
 
-    /** Returns the latest hash, for a snapshot. Applier thread only. */
+    /** Returns the latest hash and its log index, to be stored in a snapshot. Must be called on the applier thread. */
     public Point end() {
         return new Point(first.origin, index(), hash);
     }
@@ -240,14 +243,19 @@ public final class AppliedEntryHashChain {
         return null;
     }
 
-    /** Keeps the hash at a future index available until another index is watched. Thread-safe. */
+    /**
+     * Requests that the hash at the future log index {@code target} be saved when that index is reached. The saved hash
+     * stays available even after it has left the history of recent hashes. Only one index can be watched at a time.
+     * Thread-safe.
+     */
     void watch(long target) {
         watchedIndex.set(target);
     }
 
     /**
-     * Makes this chain continue from the leader's hash once it reaches that hash's index. Used when the two members
-     * started hashing at different indexes, so that their hashes become comparable. Thread-safe.
+     * Arranges for this member to replace its own hash with the leader's hash when it reaches the log index of
+     * {@code leaderPoint}. This is used when this member and the leader started hashing at different indexes, and makes
+     * their later hashes comparable. Thread-safe.
      */
     void follow(Point leaderPoint) {
         if (successor == null && leaderPoint.index >= index()) {

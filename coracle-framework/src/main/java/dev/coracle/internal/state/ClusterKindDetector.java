@@ -22,7 +22,13 @@ public final class ClusterKindDetector {
      */
     private static final byte[] STORE_COMMAND = {8, 7};
 
-    /** The cluster kind detected from the data at an index. The data does not reveal an application's name. */
+    /**
+     * The result of the detection.
+     *
+     * @param index the log index of the snapshot or command that was inspected
+     * @param kind whether the data belongs to the key-value store or to an application. The data does not show which
+     *     application
+     */
     public record Evidence(long index, String kind) {}
 
     private final CompletableFuture<Evidence> found = new CompletableFuture<>();

@@ -21,8 +21,8 @@ public final class SkippedLogEntryTracker {
     private final NavigableMap<Long, ConfState> skipped = new ConcurrentSkipListMap<>();
 
     /**
-     * The cluster ID from the {@code skipEntry} setting. It is included in log messages, because on a host it
-     * identifies the group.
+     * The cluster ID that the {@code skipEntry} setting names. Log messages include this ID, because on a multi-group
+     * host it tells which group skipped a command.
      */
     private volatile long cluster;
 
@@ -33,11 +33,13 @@ public final class SkippedLogEntryTracker {
     }
 
     /**
-     * Adds an entry whose command is to be skipped. Must be called before the applier starts. The entry need not be in
-     * the log yet, since this member may be new or lagging.
+     * Registers a log entry whose command is to be skipped. Must be called before the applier starts. The entry need
+     * not be in the log yet, because this member may be new or lagging.
      *
-     * @throws StartException if the entry names a different cluster ID. Such a setting is not simply ignored, because a
-     *     recovered cluster has a new ID but the old log, and would then apply a command that had been skipped
+     * <p>An entry with another cluster's ID is an error, and is not simply ignored. A recovered cluster has a new ID
+     * but keeps the old log. If it ignored the old setting, it would apply a command that the old cluster had skipped.
+     *
+     * @throws StartException if the entry's cluster ID differs from {@code clusterId}
      */
     public void add(String setting, ClusterLogEntryId entry, long clusterId) throws StartException {
         if (entry.clusterId() != clusterId) {
@@ -52,12 +54,18 @@ public final class SkippedLogEntryTracker {
         pending.add(entry.index());
     }
 
-    /** Adds an entry that the stored data marks as skipped, regardless of the settings. */
+    /**
+     * Registers a log entry whose command is to be skipped because the stored data marks it as skipped. This applies
+     * even if this member's own settings do not name the entry.
+     */
     public void inherit(long index) {
         pending.add(index);
     }
 
-    /** Returns whether to skip the command at an index. Called once for each command. */
+    /**
+     * Returns whether the command at the given log index must be skipped, and if so records that it was skipped. Must
+     * be called exactly once for each command.
+     */
     boolean take(long index, ConfState members) {
         if (pending.isEmpty() || !pending.remove(index)) {
             return false;
@@ -71,9 +79,11 @@ public final class SkippedLogEntryTracker {
     }
 
     /**
-     * Prepares log entries for sending to another member or to a backup. Adds the {@link SkippedEntryFlag} to each
-     * entry that this member skipped before the recipient joined the cluster. An entry is not flagged for a recipient
-     * that was already a member then, so that a wrong skip setting on one member does not spread to the others.
+     * Prepares log entries to be sent to another member or written to a backup.
+     *
+     * <p>If this member skipped an entry before the recipient joined the cluster, the entry gets a
+     * {@link SkippedEntryFlag}, so that the recipient skips it too. If the recipient was already a member at that time,
+     * the entry is not flagged. That keeps a wrong skip setting on one member from spreading to the others.
      *
      * @param member the recipient's ID, or 0 for a backup
      */
@@ -100,7 +110,10 @@ public final class SkippedLogEntryTracker {
         }
     }
 
-    /** Discards the configured skips that a restored snapshot covers. */
+    /**
+     * Forgets the entries to be skipped up to and including {@code index}. Called after restoring a snapshot at that
+     * index, because those entries will never be applied.
+     */
     void restoredTo(long index) {
         pending.headSet(index, true).clear();
     }

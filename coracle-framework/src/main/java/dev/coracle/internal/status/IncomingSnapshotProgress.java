@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the progress and failures of the snapshots that a member receives. Thread-safe. */
 public final class IncomingSnapshotProgress {
     /**
-     * The number of attempts to receive a snapshot for which every received byte counts as progress. In later attempts,
-     * only the bytes beyond the furthest point reached so far count.
+     * The number of initial attempts to receive a snapshot during which all received bytes count as progress. In later
+     * attempts, bytes count as progress only once the attempt has gotten further than all earlier attempts.
      */
     private static final int COUNTED_ATTEMPTS = 3;
 
@@ -20,7 +20,7 @@ public final class IncomingSnapshotProgress {
 
     private volatile Runnable onStep = () -> {};
 
-    // Guarded by this.
+    // The following fields are guarded by this object's lock.
     private int attempts;
     private long bytes;
     private long mostBytes;
@@ -64,7 +64,10 @@ public final class IncomingSnapshotProgress {
         lastFailure = "the snapshot was not stored: " + reason;
     }
 
-    /** Counts received bytes, and returns whether another {@link #STEP_BYTES} are complete. */
+    /**
+     * Adds {@code count} to the number of received bytes. Returns true if the total has reached another multiple of
+     * {@link #STEP_BYTES}.
+     */
     private synchronized boolean advance(int count) {
         bytes += count;
         progress += attempts <= COUNTED_ATTEMPTS || bytes > mostBytes ? count : 0;

@@ -43,8 +43,9 @@ public final class CredentialWatcher {
     }
 
     /**
-     * Reloads the files and resumes polling. Concurrent users wait for the reload, so that none trusts an authority
-     * that was removed while polling was stopped.
+     * Reloads the credential files and resumes polling. Other threads that need the credentials wait until the reload
+     * is done. They could otherwise trust a certificate authority that was removed from the files while polling was
+     * stopped.
      */
     private synchronized void resume() {
         if (!polling) {

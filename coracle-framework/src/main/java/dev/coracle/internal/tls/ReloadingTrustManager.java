@@ -40,9 +40,10 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager implements Re
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         check(chain, trust -> trust.checkClientTrusted(chain, type, engine));
-        // Invalidate the TLS 1.3 session so that no resumption ticket is issued. A peer that resumed the session would
-        // keep using its old certificate after a renewal, and would be refused once that certificate's authority is
-        // removed. TLS 1.2 is excluded, because there the ticket can no longer be suppressed at this point.
+        // Invalidate a TLS 1.3 session, so that the peer gets no ticket to resume it. A resumed session keeps the
+        // certificate of the original handshake, even if the peer has renewed its certificate since. The peer would
+        // then be refused when the old certificate's authority is removed. For TLS 1.2, it is too late at this point to
+        // prevent the ticket.
         SSLSession session = engine == null ? null : engine.getHandshakeSession();
         if (session != null && session.getProtocol().equals("TLSv1.3")) {
             session.invalidate();
@@ -80,7 +81,8 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager implements Re
                             + CertificateRoles.of(chain[0]).names() + ": " + e.getMessage()));
         }
         if (refusal.isPresent()) {
-            // Omit the cause, because the transport reports only the innermost message.
+            // Do not attach the original exception as the cause. The transport reports only the message of the
+            // innermost cause, which would hide this explanation.
             throw new CertificateException(refusal.get());
         }
     }

@@ -20,7 +20,10 @@ final class SnapshotHashingStream extends OutputStream {
         this.cancelled = cancelled;
     }
 
-    /** Writes and closes a pinned state, and returns its SHA-256. Writing fails once {@code cancelled} is true. */
+    /**
+     * Returns the hexadecimal SHA-256 hash of the bytes that a state machine's snapshot writes, and closes the
+     * snapshot. Throws an exception if {@code cancelled} returns true while the snapshot is being written.
+     */
     static String digest(StateMachine.PinnedState pinned, BooleanSupplier cancelled) {
         try (pinned) {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");

@@ -6,11 +6,11 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
 
 /**
- * The response to {@code CallKind.DIGEST}, which reports one member's progress in a verification of the members'
- * states.
+ * One member's response to a {@code CallKind.DIGEST} request. Such a request asks the member for a hash (digest) of its
+ * state, in order to verify that all members have the same state.
  *
- * @param text the digest of the member's state if the stage is {@code DONE}, or the reason for the failure if it is
- *     {@code FAILED}
+ * @param stage how far the member has come in computing the digest
+ * @param text the digest if the stage is {@code DONE}, or the reason for the failure if it is {@code FAILED}
  * @param index the log index at which the state was captured, if the stage is {@code DONE}
  * @param members the IDs of all members at that index, if the stage is {@code DONE}
  */

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** Connects members and clients through the gRPC transport. */
 public final class GrpcNetworkFactory implements World.Networks {
     /**
-     * The maximum number of concurrent RPC calls of a store's member. It allows for 28,672 waiting long polls of lock
-     * waiters and watches, plus other calls.
+     * The maximum number of concurrent RPC calls for a member of the key-value store. Up to 28,672 of them can be long
+     * polls from lock waiters and watches, and the rest are left for other calls.
      */
     private static final int STORE_CALLS = 40_000;
 
@@ -38,8 +38,8 @@ public final class GrpcNetworkFactory implements World.Networks {
     private static int maxCalls(String clusterKind) {
         return switch (clusterKind) {
             case ClusterKindMatcher.STORE -> STORE_CALLS;
-            // Clients of hosts get no transport-wide limit, because they limit the calls of each group themselves. A
-            // shared limit would let a flood of calls make their pings fail.
+            // A client of multi-group hosts already limits the pending calls for each group, so its transport has no
+            // overall limit. With an overall limit, a flood of calls could also make the client's pings fail.
             case ClusterKindMatcher.HOST -> Integer.MAX_VALUE;
             default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
         };
@@ -91,8 +91,8 @@ public final class GrpcNetworkFactory implements World.Networks {
         }
         GrpcTransport transport = GrpcTransport.bind(config.build());
         if (host) {
-            // Completing responses on the transport's thread is safe, because each group decodes them on its own
-            // worker.
+            // Let the transport complete the futures of calls on its own network thread. This does not block that
+            // thread, because each group decodes the responses on its own worker thread.
             transport.client().completeBundlesInline();
         }
         return new GrpcNetwork(transport, binding.clusterId(), host);
@@ -146,7 +146,10 @@ public final class GrpcNetworkFactory implements World.Networks {
             }
         }
 
-        /** Sends a call. The given cluster ID is used only on a host, whose groups have their own cluster IDs. */
+        /**
+         * Sends an RPC call. On a multi-group host, a non-zero {@code clusterId} selects the target group, because each
+         * group has its own cluster ID. A standalone member ignores the argument, and always uses its own cluster ID.
+         */
         @Override
         public CompletableFuture<byte[]> call(
                 long clusterId, String address, int kind, byte[] request, Duration timeout) {

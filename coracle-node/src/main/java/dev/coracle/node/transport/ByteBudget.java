@@ -20,18 +20,19 @@ public final class ByteBudget {
     private static final int GUARANTEED_BYTES = 8 << 10;
 
     /**
-     * The minimum size of a budget, as a multiple of the size of its largest item. This leaves room for one more item
-     * even if eight Raft groups each take as much as they can and never release it.
+     * The minimum size of a budget, as a multiple of the size of the largest item. With this size, the largest item
+     * still fits after eight Raft groups have each acquired as much memory as they are allowed to, and have not
+     * released it.
      */
     private static final int MIN_ITEMS = 16;
 
     /**
-     * The maximum amount of memory held by hung Raft groups that is ignored when other groups acquire memory, as a
-     * multiple of the budget's size.
+     * Limits how far hung Raft groups can push the memory usage beyond the budget. Hung groups may never release their
+     * memory, so it is not counted against other groups, up to this multiple of the budget's size.
      */
     private static final int MAX_HANGING_SIZES = 3;
 
-    // Guarded by this.
+    // The following fields are guarded by this object's lock.
     private long size;
 
     /** The total number of bytes that all shares have acquired. */
@@ -41,8 +42,8 @@ public final class ByteBudget {
     private long hanging;
 
     /**
-     * The shares that are waiting for free memory, oldest first. Only a share that holds no memory is queued here,
-     * because any other share retries when it releases some.
+     * The shares that are waiting for free memory, oldest first. A share that already holds some memory is not queued
+     * here. It needs no wake-up, because its owner retries whenever it releases part of that memory.
      */
     private final ArrayDeque<Share> waiting = new ArrayDeque<>();
 
@@ -52,7 +53,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Creates a share of this budget for a Raft group that never waits for memory, and so needs no wake-up callback.
+     * Creates a share of this budget that has no wake-up callback. Use this method for a Raft group that never waits
+     * for memory to become available.
      */
     public Share open(long largestItemBytes) {
         return open(largestItemBytes, () -> {});
@@ -207,7 +209,7 @@ public final class ByteBudget {
         private final @Nullable ByteBudget budget;
         private final Runnable wake;
 
-        // Guarded by the budget.
+        // The following fields are guarded by the lock of the enclosing ByteBudget.
         private long held;
 
         /**
@@ -243,7 +245,7 @@ public final class ByteBudget {
             return budget == null ? Long.MAX_VALUE : budget.limit(this);
         }
 
-        /** Returns the part of the whole budget that the other shares do not hold. */
+        /** Returns the size of the whole budget, minus the bytes that all other shares hold. */
         public long leftByOthers() {
             return budget == null ? Long.MAX_VALUE : budget.leftByOthers(this);
         }

@@ -33,7 +33,8 @@ public final class JRaftNode implements Node {
         node = service.start();
         service.getRpcServer().registerProcessor(new CommandProcessor(node));
         if (place.site().timeouts() == Timeouts.LONG) {
-            // Not before the first election, which waits for the timeout too.
+            // Set the long election timeout only after a leader has been elected. If it were set from the start, the
+            // first election would be delayed by that timeout too.
             while (node.getLeaderId() == null) {
                 Thread.sleep(POLL_MILLIS);
             }
@@ -41,7 +42,7 @@ public final class JRaftNode implements Node {
         }
     }
 
-    /** All nodes, by their numbers. */
+    /** Returns the addresses of all nodes, ordered by node number. */
     static List<PeerId> peers(Site site) {
         return IntStream.range(0, COUNT)
                 .mapToObj(node -> new PeerId(Site.HOST, site.port(node)))
@@ -50,11 +51,12 @@ public final class JRaftNode implements Node {
 
     private static NodeOptions options(List<PeerId> peers, Path folder) {
         RaftOptions raft = new RaftOptions();
-        // That is the default, and the race depends on it.
+        // Sync each write to disk. This is JRaft's default, but it is set explicitly because a fair comparison depends
+        // on it.
         raft.setSync(true);
         NodeOptions options = new NodeOptions();
         options.setRaftOptions(raft);
-        // The default too.
+        // This timeout is equal to JRaft's default.
         options.setElectionTimeoutMs((int) Timeouts.ELECTION.toMillis());
         options.setInitialConf(new Configuration(peers));
         options.setFsm(new CountingMachine());

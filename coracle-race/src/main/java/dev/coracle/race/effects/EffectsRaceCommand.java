@@ -29,11 +29,14 @@ public final class EffectsRaceCommand implements Callable<Integer> {
         EVENTS,
         /** Compares a command that has an idempotency key with a command in a client session. */
         KEYS,
-        /** Compares a command that sends a message to another of 16 shards with a plain command. */
+        /** Compares a plain command with a command that sends a message to another shard. The cluster has 16 shards. */
         TRANSFERS,
-        /** Compares scheduling and firing timers with a million and with a thousand timers pending. */
+        /**
+         * Measures the cost of scheduling and firing timers, once with a thousand pending timers and once with a
+         * million.
+         */
         PENDING,
-        /** How late timers fire while 100,000 are pending. */
+        /** Measures how long after their due time timers fire, while 100,000 timers are pending. */
         LATENESS
     }
 

@@ -36,7 +36,8 @@ final class AccountHost {
     /**
      * Starts the hosts.
      *
-     * @param arguments the hosts' numbers, separated by commas, and the site
+     * @param arguments a comma-separated list of the numbers of the hosts to start, followed by the cluster's settings
+     *     in the format of {@code Site.parse}
      */
     public static void main(String[] arguments) throws InterruptedException {
         Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));

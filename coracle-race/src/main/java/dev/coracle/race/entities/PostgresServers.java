@@ -25,8 +25,8 @@ final class PostgresServers implements AutoCloseable {
     private static final int POLL_MILLIS = 100;
 
     /**
-     * The server settings. Sequential scans are disabled, because a statement prepared while the tables are empty could
-     * keep one in its plan.
+     * The PostgreSQL configuration. Sequential scans are disabled, because the statements are prepared while the tables
+     * are still empty. The planner could then choose a sequential scan, and keep that plan after the tables have grown.
      */
     private static final String SETTINGS = """
     listen_addresses = '127.0.0.1'
@@ -95,7 +95,7 @@ final class PostgresServers implements AutoCloseable {
         awaitQuorum();
     }
 
-    /** Waits until both standbys count for commits. */
+    /** Waits until both standbys are streaming from the primary and are part of its quorum for synchronous commits. */
     void awaitQuorum() throws InterruptedException, TrialException {
         String problem = "";
         for (long beginNanos = System.nanoTime();
@@ -128,7 +128,7 @@ final class PostgresServers implements AutoCloseable {
                 password);
     }
 
-    /** Asks the primary for one value. */
+    /** Runs {@code "SELECT " + query} on the primary, and returns the first column of the first row. */
     String select(String query) throws SQLException {
         try (Connection connection = connect();
                 Statement statement = connection.createStatement();

@@ -18,7 +18,7 @@ final class Labels {
         return shortened(operation.isStale() ? "stale " + text : text);
     }
 
-    @SuppressWarnings("NullAway") // A completed operation's output is null only if O allows null.
+    @SuppressWarnings("NullAway") // The output is null only if the type parameter O is nullable.
     private static <S extends @Nullable Object, I, O extends @Nullable Object> String ok(
             Model<S, I, O> model, Operation<I, O> operation) {
         return model.describe(operation.input(), operation.output());

@@ -19,8 +19,8 @@ public interface RevocableTrust extends X509TrustManager {
     long withdrawals();
 
     /**
-     * Returns the number of times that the issuers of this side's own certificate have changed. Called for every send,
-     * so it must be fast.
+     * Returns how many times the local certificate has been replaced by one with different issuers. The transport calls
+     * this method for every send, so it must be fast.
      */
     long signerChanges();
 }

@@ -121,8 +121,8 @@ final class EntryFiles {
         int count = 0;
         try (DiskFile file = disk.open(path, isNew ? Disk.Mode.CREATE_OR_TRUNCATE : Disk.Mode.WRITE)) {
             requireLength(file, position);
-            // Make the buffer larger than the block size, because a block ends only after the entry that exceeds that
-            // size.
+            // Make the buffer somewhat larger than the target block size (spanBytes). Entries are not split, so the
+            // last entry of a block usually extends beyond that size.
             FieldWriter out = new FieldWriter(spanBytes + spanBytes / 8);
             while (count < entries.size() && position < fileBytes) {
                 long first = entries.get(count).index();
@@ -213,8 +213,9 @@ final class EntryFiles {
                 if (!(e instanceof NoSuchFileException) || file.last() > group.coveredIndex()) {
                     throw failed(group.key(), "open", path, e);
                 }
-                // Treat the entries of the missing file as compacted. Compaction is not recorded in the journal, so the
-                // journal's snapshot may still list files that have been deleted.
+                // The file is missing, but a snapshot covers its entries, so treat them as compacted. This is normal:
+                // the shared journal does not record compactions, so it may still list files that a compaction has
+                // deleted.
                 group.release(0, file.last());
             }
         }

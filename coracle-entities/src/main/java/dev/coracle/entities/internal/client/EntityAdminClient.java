@@ -70,8 +70,9 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                         Mode.ADMINISTRATION,
                         null,
                         answer -> Input.ListPaused.CLASSES.decode(answer.orThrow())))
-                // Reduce without an identity future. A plain CompletableFuture would not detect a blocking join inside
-                // a handler, and joining it would hang a simulation.
+                // Do not start the reduction from a completed CompletableFuture, because the result would then be a
+                // plain CompletableFuture too. Unlike the router's futures, a plain one cannot detect a blocking join
+                // inside a handler, and joining it would hang a simulation.
                 .reduce((some, others) -> some.thenCombine(
                         others,
                         (one, other) ->

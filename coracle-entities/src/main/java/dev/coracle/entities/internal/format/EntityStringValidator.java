@@ -73,8 +73,9 @@ public final class EntityStringValidator {
     }
 
     /**
-     * Returns a form of the throwable that is safe to log. Its messages may contain a caller's input, so if necessary
-     * this is a copy without control characters and without suppressed exceptions.
+     * Returns a throwable that is safe to log. Exception messages may contain a caller's input, including control
+     * characters. If the throwable or one of its causes has control characters or suppressed exceptions, this method
+     * returns a copy without them.
      */
     public static Throwable loggable(Throwable thrown, int maxCauses) {
         Throwable cause = thrown.getCause();

@@ -15,23 +15,29 @@ public final class RowValueFormats {
     private RowValueFormats() {}
 
     /**
-     * An entity's encoded state. The incarnation is a unique number that is part of the keys of its tables and timers,
-     * so a recreated entity does not see the old ones.
+     * An entity's stored state.
+     *
+     * @param incarnation a unique number for this instance of the entity. The row keys of the entity's tables and
+     *     timers contain the number, so an entity that is deleted and recreated does not see its former rows and timers
+     * @param value the encoded state
      */
     public record State(long incarnation, byte[] value) {}
 
     public record Timer(long timeMillis, long id, byte[] command) {}
 
-    /** The stored outcome for an idempotency key. The fingerprint is the checksum and length of the command. */
+    /**
+     * The stored outcome of a command that had an idempotency key.
+     *
+     * @param fingerprint the command's checksum and length, used to detect that a different command reuses the key
+     */
     public record Kept(
             long fingerprint, byte[] result, @Nullable Problem refusal) {}
 
     /**
-     * The range of positions in one entity's queue of blocked messages, which are waiting behind a failed or paused
-     * message.
+     * The bounds of one entity's queue of messages that are waiting behind a failed or paused message.
      *
-     * @param readyId the queue's ID in the index of queues that can be processed again, or 0 while the queue is still
-     *     blocked
+     * @param readyId 0 while the queue is blocked. Once the queue is unblocked, its ID in the index of queues that are
+     *     ready to be processed
      */
     public record Line(long first, long end, long readyId) {}
 
@@ -48,8 +54,9 @@ public final class RowValueFormats {
             @Nullable Letter letter,
             byte @Nullable [] timerRow) {
         /**
-         * The format level that the cluster must have reached before an operator can pause a command class, and before
-         * {@link #PAUSED_MILLIS} is used.
+         * The version of the data format (format level) that introduced the pausing of command classes. Until the
+         * cluster has reached this version, operators cannot pause a command class, and {@link #PAUSED_MILLIS} is not
+         * used.
          */
         public static final int PAUSE_LEVEL = 9;
 

@@ -15,7 +15,10 @@ import java.time.Duration;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the clients' calls for one batch. A command with an idempotency key runs at most once. */
+/**
+ * Runs clients' requests on a shard's leader, and adds their changes to the batch that the leader will propose next. A
+ * command with an idempotency key runs at most once.
+ */
 final class EntityCallRunner {
     private final DecidingStateMachine.Turn<Input, Answer> turn;
     private final UncommittedBatchState batch;
@@ -24,8 +27,9 @@ final class EntityCallRunner {
     private final Duration keyTime;
 
     /**
-     * Whether any call in this batch has been given a response. If so, the batch must be logged even if it changes
-     * nothing, because only its acceptance proves that the calls read current rows.
+     * Whether a response has been produced for any request in this batch. If so, the batch must be written to the Raft
+     * log even if it changes nothing. The requests may have read outdated rows, and only the group's acceptance of the
+     * batch proves that they did not.
      */
     boolean hasAnswered;
 
@@ -44,7 +48,7 @@ final class EntityCallRunner {
         this.keyTime = keyTime;
     }
 
-    /** Handles the next call, and returns whether there was one. */
+    /** Handles the next waiting client request. Returns false if no request is waiting. */
     boolean step() {
         DecidingStateMachine.Call<Input, Answer> call = turn.nextCall().orElse(null);
         if (call == null) {
@@ -66,8 +70,9 @@ final class EntityCallRunner {
     }
 
     /**
-     * Runs a command, or returns the stored outcome for its idempotency key. Returns null if the shard has no capacity
-     * for the command's effects.
+     * Runs a command, unless an outcome is already stored for its idempotency key, in which case that outcome is
+     * returned. Returns null if the shard has no capacity for the events, messages and timers that the command
+     * produces.
      */
     private @Nullable Answer answer(Input.Call call) {
         String requestKey = call.requestKey();

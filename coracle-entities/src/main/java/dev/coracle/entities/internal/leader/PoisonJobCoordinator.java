@@ -17,14 +17,15 @@ import java.util.stream.Collectors;
  */
 public final class PoisonJobCoordinator {
     /**
-     * The age at which a crash marker, the record of a timer or message that a leader was about to run, indicates a
-     * crash loop. After an ordinary failover, the next leader clears the marker sooner.
+     * The age at which a crash marker indicates a crash loop. A crash marker is a record that a leader logs just before
+     * it runs a timer or message that may crash it. After an ordinary failover, the next leader clears the marker in
+     * less than this time.
      */
     private static final long STALE_MILLIS = 5000;
 
     /**
-     * For each shard with a timer or message that may have caused a crash, the time at which a leader first recorded
-     * that it was about to run that item.
+     * The time of each shard's crash marker, by group name. A leader logs a crash marker just before it runs a timer or
+     * message that may have crashed an earlier leader. Shards without a marker have no entry.
      */
     private final Map<String, Long> markedSince = new ConcurrentHashMap<>();
 
@@ -42,21 +43,23 @@ public final class PoisonJobCoordinator {
     }
 
     /**
-     * Creates the shared state for one entity type.
+     * Creates the coordinator for one entity type.
      *
-     * @param retryingGroup the group that is retrying a suspected job, or the empty string; may be shared among types
+     * @param retryingGroup holds the name of the group that is currently retrying a suspected poison job, or the empty
+     *     string if there is none. The coordinators of several entity types may share this reference
      */
     public PoisonJobCoordinator(AtomicReference<String> retryingGroup) {
         this.retryingGroup = retryingGroup;
     }
 
     /**
-     * Updates a shard's crash marker and automatically paused command classes from the metadata that its replica has
-     * applied.
+     * Copies two facts from a shard's replicated metadata into this coordinator: which command classes the shard has
+     * paused automatically, and whether a leader has started a suspected poison job without finishing it.
      */
     public void note(String group, Progress progress) {
         Progress.Mark mark = progress.mark();
-        // Ignore a restored copy, which has no slash in its name. It must not affect the live shards.
+        // Consider only shards, whose group names have the form "set/index". A name without a slash belongs to a copy
+        // that was restored from a backup, and such a copy must not affect the live shards.
         if (group.contains("/")) {
             List<String> paused = progress.suspicions().stream()
                     .filter(Progress.Suspicion::isAutomaticPause)
@@ -77,7 +80,10 @@ public final class PoisonJobCoordinator {
         }
     }
 
-    /** Returns the classes that are paused automatically in any shard of a group's set. */
+    /**
+     * Returns the names of the command classes that have been paused automatically in the given shard, or in any other
+     * shard of the same shard set.
+     */
     Set<String> pausedInSetOf(String group) {
         String prefix = group.substring(0, group.indexOf('/') + 1);
         return prefix.isEmpty() || pausedByGroup.isEmpty()
@@ -89,8 +95,8 @@ public final class PoisonJobCoordinator {
     }
 
     /**
-     * Returns whether a timer or message that a leader began before this host started is still unfinished, which
-     * indicates a crash loop.
+     * Returns whether the leaders appear to be in a crash loop. That is assumed if a leader started a timer or message
+     * before this host started, and that timer or message has still not finished.
      */
     boolean hasStaleMark(long nowMillis) {
         long limit = Math.min(firstTurnMillis.accumulateAndGet(nowMillis, Math::min), nowMillis - STALE_MILLIS);

@@ -7,13 +7,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which timers and messages may have crashed the previous leader. Before the new leader runs one of them, it
- * logs a crash marker that names it, so that another crash identifies the cause. The previous leader ran at most one
- * batch that it did not log, so only the first {@link ShardBatchBuilder#MAX_ROUNDS} items of each queue are candidates.
- * An instance is used for one term.
+ * Tracks which timers and messages may have crashed the previous leader. Each instance is used for one term.
+ *
+ * <p>Before the new leader runs a suspected timer or message, it writes a crash marker to the log. The marker names the
+ * suspect, so if this leader crashes too, the next leader knows the cause.
+ *
+ * <p>Only the first {@link ShardBatchBuilder#MAX_ROUNDS} items of each queue are suspects, because the previous leader
+ * can have run at most one batch of items without logging it.
  */
 final class PoisonJobSuspectTracker {
-    /** A margin for due times, since the previous leader's clock may have been ahead. */
+    /**
+     * How far the previous leader's clock may have been ahead of this leader's clock. The previous leader may therefore
+     * have run a timer that, by this leader's clock, is due up to this much later.
+     */
     private static final long CLOCK_MARGIN_MILLIS = 60_000;
 
     /**
@@ -23,8 +29,8 @@ final class PoisonJobSuspectTracker {
     private static final long MAX_WAIT_MILLIS = 2000;
 
     /**
-     * How long a new leader holds back its timers and messages during a crash loop, so that other shards can first
-     * retry those that are suspected of causing the crashes.
+     * How long a new leader delays its timers and messages during a crash loop. The delay lets other shards first retry
+     * the timers and messages that are suspected of causing the crashes.
      */
     private static final long HEAD_START_MILLIS = 10_000;
 
@@ -32,8 +38,9 @@ final class PoisonJobSuspectTracker {
         int finished;
 
         /**
-         * The timer or message that last ran without a crash in this term. It may have to run again if the shard was
-         * full, and then needs no new crash marker.
+         * The last timer or message that ran without a crash in this term. If the shard had no capacity for its
+         * results, it must run again. It is known to be harmless by then, so the leader logs no crash marker for the
+         * second run.
          */
         @Nullable
         TimerOrMessageJob lastTried;
@@ -55,9 +62,9 @@ final class PoisonJobSuspectTracker {
     }
 
     /**
-     * Returns whether all timers and messages must wait, because at most half of the voters have a responsive state
-     * machine. One of those timers or messages may have hung the other replicas, and this replica must stay able to
-     * serve calls.
+     * Returns whether this leader must not run any timers or messages yet. That is the case if the shard inherited
+     * suspected or failed ones, until a majority of the voters has a responsive state machine. A timer or message may
+     * be what hung the other replicas. Running it here could hang this replica too, which must keep serving clients.
      */
     boolean holdsAllJobs(DecidingStateMachine.Turn<?, ?> turn) {
         awaitsMajority = awaitsMajority && turn.respondingPart() <= 0.5;
@@ -65,9 +72,11 @@ final class PoisonJobSuspectTracker {
     }
 
     /**
-     * Returns whether this shard's timers and messages should wait until another shard has retried one that is
-     * suspected of causing a crash. Otherwise each restart could crash in a different shard, and no timer or message
-     * would crash twice, which is how the cause is identified.
+     * Returns whether this shard should delay its timers and messages, so that another shard can first retry a timer or
+     * message that is suspected of causing a crash.
+     *
+     * <p>A timer or message is identified as the cause only when it crashes a leader twice. Without the delay, each
+     * restart could crash in a different shard, and no cause would ever be identified.
      */
     boolean yieldsTo(PoisonJobCoordinator neighbours, long nowMillis) {
         return Math.abs(nowMillis - beginMillis) < HEAD_START_MILLIS && neighbours.hasStaleMark(nowMillis);
@@ -89,7 +98,8 @@ final class PoisonJobSuspectTracker {
     private boolean isInherited(TimerOrMessageJob job) {
         return switch (job.lane()) {
             case INBOX -> job.id() <= inherited.receivedIndex();
-            // Blocked messages may include some that the previous leader had in its inbox.
+            // Any message in an entity's queue of blocked messages may have been in the previous leader's inbox. So all
+            // of them count as inherited, unless the shard had never received a message.
             case LINES -> inherited.receivedIndex() > 0;
             case TIMERS, RETRIES, PAUSED ->
                 job.id() <= inherited.progress().lastId() && job.dueMillis() <= beginMillis + CLOCK_MARGIN_MILLIS;

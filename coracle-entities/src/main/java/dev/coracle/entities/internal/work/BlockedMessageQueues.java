@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * waiting.
  */
 public final class BlockedMessageQueues {
-    /** The due time of an unblocked queue, which makes it due regardless of the clock. */
+    /**
+     * The due time that is given to a queue when it is unblocked. It is earlier than any real time, so the queue is
+     * processed immediately.
+     */
     private static final long ALWAYS = Long.MIN_VALUE;
 
     private static final RowValueFormats.Line EMPTY = new RowValueFormats.Line(0, 0, 0);

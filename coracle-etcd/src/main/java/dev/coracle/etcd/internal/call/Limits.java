@@ -14,8 +14,8 @@ import dev.coracle.node.transport.OpenFiles;
  */
 public record Limits(int connections, int calls, int streams, int watches, long bufferedBytes) {
     /**
-     * The maximum size of a received message. As in etcd, it exceeds the request limit of 1.5 MiB, so that an oversized
-     * request gets the proper error.
+     * The maximum size of a gRPC message that the server receives. As in etcd, it is larger than the request limit of
+     * 1.5 MiB, so that a slightly oversized request is rejected with etcd's own error rather than by gRPC.
      */
     public static final int MAX_MESSAGE_BYTES = 2 << 20;
 

@@ -202,8 +202,8 @@ final class Http2Requests extends Http2FrameListenerDecorator {
         private void end(Http2Error error) {
             if (stream.state() != Http2Stream.State.CLOSED) {
                 var unused = handler.resetStream(context, stream.id(), error.code(), context.newPromise());
-                // Close the stream now, or Netty would keep the queued responses until the reset is written to the
-                // socket.
+                // Close the stream immediately. Netty would otherwise keep the stream's queued responses in memory
+                // until the RST_STREAM frame has been written to the socket.
                 handler.closeStream(stream, context.newSucceededFuture());
                 handler.flush(context);
             }

@@ -84,8 +84,8 @@ public final class Message {
     }
 
     /**
-     * Returns the field with a name, or null. Both {@code range_end} and {@code rangeEnd} match, as protobuf's JSON
-     * mapping requires.
+     * Returns the field with the given name, or null if there is none. As protobuf's JSON mapping requires, the name
+     * may be in snake case ({@code range_end}) or camel case ({@code rangeEnd}).
      */
     @Nullable
     Field field(String name) {

@@ -51,8 +51,8 @@ final class Protocols {
     }
 
     /**
-     * Returns the first handler for a connection. A {@link TlsGuard#installer} must follow it if the connection is
-     * encrypted.
+     * Returns the Netty handler that detects a new connection's protocol. It must be first in the pipeline. For an
+     * encrypted connection, the caller must add a {@link TlsGuard#installer} after it.
      */
     ChannelHandler detector(boolean encrypted) {
         return encrypted ? new BeforeTls() : new ByFirstBytes();
@@ -74,7 +74,7 @@ final class Protocols {
      * Enables TCP keepalive. The options are looked up by name, because some operating systems lack them, and some Java
      * runtimes lack their module.
      */
-    @SuppressWarnings("unchecked") // Both options have Integer values.
+    @SuppressWarnings("unchecked") // All options in KEEP_ALIVE have Integer values.
     private static void keepAlive(ChannelConfig config) {
         config.setOption(ChannelOption.SO_KEEPALIVE, true);
         for (ChannelOption<?> option : config.getOptions().keySet()) {
@@ -95,7 +95,8 @@ final class Protocols {
 
         @Override
         public void handlerAdded(ChannelHandlerContext context) {
-            // This is gRPC's initializer, which would run next.
+            // Remove gRPC's channel initializer from the pipeline before it runs. It is added again if the client turns
+            // out to use HTTP/2.
             grpc = context.pipeline().removeLast();
             timeout = context.executor().schedule(() -> close(context), HANDSHAKE_SECONDS, TimeUnit.SECONDS);
         }
@@ -131,8 +132,8 @@ final class Protocols {
     }
 
     /**
-     * Waits until gRPC has added its TLS handler and the {@code TlsGuard} is installed, and then sets up protocol
-     * detection.
+     * The first handler of a connection that may use TLS. When the channel becomes active, this handler lets gRPC add
+     * its TLS handler, and then inserts the handler that detects the protocol.
      */
     private final class BeforeTls extends ChannelInboundHandlerAdapter {
         @Override
@@ -140,19 +141,19 @@ final class Protocols {
             context.fireChannelActive();
             ChannelHandlerContext guard = context.pipeline().context(TlsGuard.class);
             if (guard == null) {
-                // The credentials do not use TLS.
+                // There is no TlsGuard, so the server's credentials do not use TLS.
                 context.pipeline().replace(this, null, new Admission());
             } else {
-                // Insert the handler directly after TLS, because one read may contain both the end of the handshake and
-                // the first frames.
+                // Insert the Admission handler directly after the TLS handlers. It must not miss any data, and a single
+                // read may contain both the end of the TLS handshake and the first HTTP/2 frames.
                 context.pipeline().addAfter(guard.name(), null, new Admission()).remove(this);
             }
         }
     }
 
     /**
-     * Registers a connection's HTTP/2 handler with the gateway just before its first bytes arrive, unless the TLS
-     * negotiation has ruled out HTTP/2.
+     * Switches a connection to HTTP/1.1 if the TLS handshake did not select HTTP/2. For an HTTP/2 connection, it
+     * instead registers the connection with the JSON gateway, just before gRPC receives the first bytes.
      */
     private final class Admission extends ChannelInboundHandlerAdapter {
         @Override

@@ -61,8 +61,8 @@ final class RangeStream implements StreamHandler {
         } else if (!get.created().equals(Op.Get.Bounds.NONE) || !get.modified().equals(Op.Get.Bounds.NONE)) {
             call.close(Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters"));
         } else if (!byKey) {
-            // The request asks for an order other than by key. Send the whole range as one chunk, because a later chunk
-            // can only continue from the last key.
+            // The results are not sorted by key, so send the whole range as one chunk. Splitting requires key order,
+            // because each chunk resumes after the last key of the previous chunk.
             call.whenDone(
                     wholeRange.apply(request),
                     response -> call.close(
@@ -74,8 +74,8 @@ final class RangeStream implements StreamHandler {
             call.whenDone(request.serializable() ? backend.startedState() : backend.latestState(), state -> {
                 headerRevision = state.revision();
                 rest = get.revision() > 0 ? get : get.atRevision(headerRevision);
-                // Read the first chunk from this same state. If the store keeps little history, a later state may no
-                // longer contain the requested revision.
+                // Read the first chunk from the state that was just fetched, not from a newer one. If the store keeps
+                // little history, a newer state may no longer contain the requested revision.
                 maybeSendChunk(state);
             });
         }

@@ -4,8 +4,8 @@ import dev.coracle.internal.settings.MemberTiming;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Updates a host's memory budget as a replica's idempotency keys expire, which happens without a log entry. Also runs
- * on followers. Thread-safe.
+ * Returns memory to the host's budget when a replica's idempotency keys expire. Keys expire as time passes, without any
+ * log entry, so this class checks for expired keys periodically. It runs on both leaders and followers. Thread-safe.
  */
 public final class IdempotencyKeyMemoryTracker {
     private final EffectMemoryLimits limits;
@@ -19,7 +19,10 @@ public final class IdempotencyKeyMemoryTracker {
         this.timing = timing;
     }
 
-    /** Schedules an update. Called when the idempotency keys may have changed. */
+    /**
+     * Schedules a check for expired idempotency keys, unless one is already scheduled. Called whenever the set of keys
+     * may have changed.
+     */
     public void wake() {
         if (!scheduled.get() && limits.chargesKeys() && scheduled.compareAndSet(false, true)) {
             worker.schedule(this::update, timing.electionNanos());

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Delays requests, in order, until the leader has logged and applied the entries that must precede them. Thread-safe.
  */
 final class PrerequisiteEntryGate {
-    /** Logs the next missing entry. */
+    /** An action that proposes the next prerequisite entry that is still missing from the log. */
     interface Step {
         void run(long deadlineNanos, Reply<@Nullable Object> reply);
     }
@@ -32,13 +32,14 @@ final class PrerequisiteEntryGate {
      */
     private final Deque<CompletableFuture<Optional<Failure>>> waiting = new ArrayDeque<>();
 
-    /** True while {@link #waiting} has requests, or they are being released. */
+    /** Whether requests are waiting in {@link #waiting}, or are being resumed after their wait. */
     private volatile boolean running;
 
     /**
-     * Creates a prerequisite.
+     * Creates a gate that delays requests until {@code isMet} returns true.
      *
-     * @param subject completes the error message "the leader has not ...", such as "begun the group's effects"
+     * @param subject the words that complete the error message "the leader has not ...", for example "begun the group's
+     *     effects"
      */
     PrerequisiteEntryGate(
             EffectProposer proposals, RequestTimer timer, String subject, BooleanSupplier isMet, Step step) {
@@ -49,7 +50,10 @@ final class PrerequisiteEntryGate {
         this.step = step;
     }
 
-    /** Returns whether the prerequisite is met, and a new request would not overtake a waiting one. */
+    /**
+     * Returns whether a new request may proceed immediately. It may if the prerequisite entries have been applied and
+     * no earlier request is still waiting.
+     */
     boolean isDone() {
         return !running && isMet.getAsBoolean();
     }
@@ -82,9 +86,9 @@ final class PrerequisiteEntryGate {
     }
 
     /**
-     * Waits until this member has applied all committed entries, and then logs the missing prerequisite entries.
-     * Because of this order, a member whose state machine is incompatible with the log stops before it proposes
-     * anything.
+     * Waits until this member has applied all committed entries, and then proposes the missing prerequisite entries. A
+     * member whose state machine is incompatible with the log stops while it applies the committed entries. Waiting
+     * first ensures that such a member proposes nothing.
      */
     private void runRound() {
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
@@ -104,7 +108,8 @@ final class PrerequisiteEntryGate {
     }
 
     /**
-     * Converts an unknown outcome into a definite failure, because the waiting requests themselves were never proposed.
+     * Converts the failure of a prerequisite entry into the failure to report to the waiting requests. Even if the
+     * entry's outcome is unknown, those requests have definitely failed, because they were never proposed.
      */
     private Failure certain(Failure failure) {
         return failure.certainty() == Failure.Certainty.UNKNOWN

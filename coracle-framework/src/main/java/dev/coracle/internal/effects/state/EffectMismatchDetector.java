@@ -9,9 +9,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the case in which the effects that this member computed differ from a digest in the log. If the member
- * matched that digest before its restart, its application has changed, and the start is refused. Otherwise the member
- * keeps running, and records a {@link Mismatch}. Applier thread only, except for the accessors.
+ * Detects that this member's effects (the events, messages and timers that commands produce) differ from the effect
+ * checksums (digests) in the log.
+ *
+ * <p>If the member's effects matched the same digest before a restart, then its application has changed, and the member
+ * refuses to start. In all other cases the member keeps running, and records a {@link Mismatch}.
+ *
+ * <p>Only the accessors may be called from outside the applier thread.
  */
 public final class EffectMismatchDetector {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -19,13 +23,14 @@ public final class EffectMismatchDetector {
             "See \"If a rule has changed by mistake\" in docs/guide/upgrades.md of Coracle's documentation";
 
     /**
-     * An unresolved difference between this member's effects and the digests in the log. While it lasts, the member
-     * carries out no effects, takes no snapshot, and does not record later digests as matched. A restart with the
-     * correct application therefore resolves it.
+     * An unresolved difference between this member's effects (events, messages and timers) and their checksums
+     * (digests) in the log. While the difference exists, the member carries out no effects, takes no snapshot, and does
+     * not record later digests as matched. Nothing wrong is persisted, so restarting the member with the correct
+     * application resolves the difference.
      *
-     * @param firstIndex the index of the first digest entry that differed
+     * @param firstIndex the log index of the first digest that differed
      * @param latest the latest digest that differed
-     * @param latestIndex the index of that digest's entry
+     * @param latestIndex the log index of {@code latest}
      */
     public record Mismatch(long firstIndex, EffectLogEntry.Digest latest, long latestIndex) {}
 
@@ -57,14 +62,17 @@ public final class EffectMismatchDetector {
         this.store = store;
     }
 
-    /** Sets the listener for the beginning of a mismatch. Called before the applier runs. */
+    /**
+     * Sets the listener that runs when this member's effects start to differ from the digests in the log. This method
+     * must be called before the applier thread starts.
+     */
     public void onMismatch(Runnable listener) {
         onMismatch = listener;
     }
 
     /**
-     * Loads the stored range of entries whose digests this member has matched. Called when the group begins to log
-     * digests of its effects.
+     * Loads the stored range of log entries for which this member's effects have already been verified against the
+     * log's checksums (digests). Called when the group starts to write such digests to its log.
      */
     void start() {
         if (agreed == null) {
@@ -84,8 +92,9 @@ public final class EffectMismatchDetector {
     }
 
     /**
-     * Returns whether a snapshot may be taken. That is not allowed while this member's effects differ from the log.
-     * After a restart, it is also not allowed until all digests that matched earlier have been verified again.
+     * Returns whether a snapshot may be taken. Snapshots are forbidden while this member's effects differ from their
+     * checksums (digests) in the log. After a restart, they are also forbidden until the member has rechecked every
+     * digest that it had checked before the restart.
      */
     boolean mayPin(long recordedIndex) {
         return mismatch == null && recordedIndex >= agreed().last();
@@ -100,8 +109,9 @@ public final class EffectMismatchDetector {
     }
 
     private void onDifference(EffectLogEntry.Digest digest, long index) {
-        // Do not refuse to start if this application is older than the one that wrote the digest. After a rollback, it
-        // was the newer application that matched the digest.
+        // Refuse to start if this member matched the digest before its restart, because its application must have
+        // changed. The exception is an application that is older than the one that wrote the digest. That indicates a
+        // rollback, where the earlier match was made by the newer application.
         if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
             throw new EffectStateHandler.MismatchException(describe(digest)
                     + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"
@@ -124,10 +134,16 @@ public final class EffectMismatchDetector {
     }
 
     /**
-     * Returns whether this member may continue with its own effects if no voter's effects match the given digest. It
-     * may not if its application is newer than the one that wrote the digest, because that upgrade must be rolled back.
-     * With the same version, a group's only voter may not either, since it wrote the digest itself, unless an operator
-     * has deleted its record of matched digests.
+     * Returns whether this member may continue with its own effects when no voter's effects match the given digest
+     * (checksum) in the log. The result depends on this member's application version, compared with the version that
+     * wrote the digest:
+     *
+     * <ul>
+     *   <li>An older version may continue.
+     *   <li>A newer version may not, because the upgrade has changed the effects and must be rolled back.
+     *   <li>The same version may continue, unless this member is the only voter and therefore wrote the digest itself.
+     *       An operator can override this by deleting the member's record of matched digests.
+     * </ul>
      */
     public boolean mayAccept(EffectLogEntry.Digest digest, boolean isOnlyVoter) {
         return ownVersion < digest.applicationVersion()
@@ -135,8 +151,9 @@ public final class EffectMismatchDetector {
     }
 
     /**
-     * Accepts that this member's effects differ from the log. The member carries out its own effects from now on, and
-     * keeps reporting a warning.
+     * Resolves the current mismatch by treating this member's effects (events, messages and timers) as correct,
+     * although they differ from the checksums in the log. The member resumes carrying out effects, and keeps reporting
+     * a warning.
      */
     public void accept() {
         EffectLogEntry.Digest digest = Objects.requireNonNull(mismatch).latest;

@@ -16,21 +16,25 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the effects (events, messages and timers) that one command requests. If the command returns normally, they
- * are added to the group's state and to its digest. From format level 9 on, they are first put in a
- * {@linkplain #normalize canonical order}. That order and the numbering of the effects are part of the log format.
- * Applier thread only.
+ * Collects the effects (events, messages and timers) that one command requests. If the command returns normally, the
+ * effects are added to the group's state, and to the group's running checksum (digest) of effects.
+ *
+ * <p>From version 9 of the data format on, the effects are first put in a {@linkplain #normalize canonical order}. That
+ * order and the numbering of the effects are part of the log format. Used only by the applier thread.
  */
 final class EffectRecorder<C> implements Effects<C> {
     /**
-     * A kind of call on {@link Effects}, with its code in the digest and the index of the counter that numbers its
-     * calls.
+     * The kind of a call on {@link Effects}. Each kind has a {@code code}, which represents it in the checksum of the
+     * effects. It also has a {@code counter}, which selects the sequence from which its calls are numbered.
      */
     private enum Kind {
         EVENT('e', 0),
         MESSAGE('m', 1),
         TIMER('t', 2),
-        /** An internal timer that, when it fires, returns an unsendable message to its sender. */
+        /**
+         * An internal timer for a message that cannot be sent. When the timer fires, the message is returned to its
+         * sender.
+         */
         RETURN('t', 2),
         CANCEL('c', 2);
 
@@ -51,7 +55,7 @@ final class EffectRecorder<C> implements Effects<C> {
      * @param name the topic, recipient or timer
      * @param number the key hash of a message, or the due time of a timer; otherwise 0
      */
-    @SuppressWarnings("ArrayRecordComponent") // Calls are never tested for equality.
+    @SuppressWarnings("ArrayRecordComponent") // Call instances are never compared with equals().
     private record Call(Kind kind, String name, long number, byte[] payload) {}
 
     private static final byte[] NO_PAYLOAD = {};
@@ -141,8 +145,8 @@ final class EffectRecorder<C> implements Effects<C> {
         long digest = 0;
         synchronized (state) {
             for (Call call : effective) {
-                // From format level 8 on, events, messages and timers are numbered separately, so that adding an event
-                // to a command changes no message ID.
+                // From version 8 of the data format on, events, messages and timers each have their own counter. A
+                // release can then add an event to a command without changing the IDs of the command's messages.
                 int position = counters[state.isRecording() ? call.kind.counter : 0]++;
                 digest += apply(call, new EffectId(term, entry.index(), position));
             }
@@ -191,7 +195,10 @@ final class EffectRecorder<C> implements Effects<C> {
                 : state.outboxes.addressOf(call.name, call.number);
     }
 
-    /** Applies a call to the state, and returns its digest. */
+    /**
+     * Adds the call's event, message or timer to the group's state, or cancels the timer that the call names. Returns a
+     * checksum of the call.
+     */
     private long apply(Call call, EffectId id) {
         String name = call.kind == Kind.RETURN ? TimerNameCodec.OF_RETURN + id : call.name;
         switch (call.kind) {
@@ -205,8 +212,8 @@ final class EffectRecorder<C> implements Effects<C> {
 
     void close() {
         calls = null;
-        // Record a digest even if there are no effects, so that a changed application that produces effects for this
-        // command is detected.
+        // Record a checksum even for a command that has no effects. If a changed application later replays this command
+        // and does produce effects, the checksums then differ.
         if (areActive()) {
             state.digests.add(0);
         }

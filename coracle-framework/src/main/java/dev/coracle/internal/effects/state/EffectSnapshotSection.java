@@ -3,7 +3,10 @@ package dev.coracle.internal.effects.state;
 import java.io.DataOutputStream;
 import java.io.IOException;
 
-/** A part of the effects that was captured for a snapshot, and that any thread may write. */
+/**
+ * A point-in-time copy of part of a group's effect state (such as its pending events, messages or timers), to be
+ * written to a snapshot. Any thread may write it.
+ */
 interface EffectSnapshotSection {
     void write(DataOutputStream out) throws IOException;
 }

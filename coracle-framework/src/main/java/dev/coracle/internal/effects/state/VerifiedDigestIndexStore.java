@@ -1,16 +1,20 @@
 package dev.coracle.internal.effects.state;
 
-/** Remembers across restarts for which entries a member's effects matched the log. It may lose recent updates. Applier thread only. */
+/**
+ * Stores the range of log entries for which a member's effects (events, messages and timers) have been verified against
+ * the checksums in the log. The range survives a restart, although the most recent updates may be lost. Used only by
+ * the applier thread.
+ */
 public interface VerifiedDigestIndexStore {
-    /** A store that keeps nothing. */
+    /** An implementation that discards all writes, and always returns the empty range. */
     VerifiedDigestIndexStore NONE = new VerifiedDigestIndexStore() {};
 
     /**
-     * The range of log entries for which a member's effects matched the digests in the log. It starts after
-     * {@code after}, and includes {@code last}.
+     * The range of log entries for which a member's effects matched their checksums (digests) in the log.
      *
-     * @param after the last entry covered by the latest digest that differed and that the member accepted anyway; 0 if
-     *     there is none
+     * @param after the log index just before the range. It is 0 unless the member has accepted a digest that did not
+     *     match. In that case it is the last index that this digest covers
+     * @param last the last log index in the range
      */
     record Range(long after, long last) {
         public static final Range EMPTY = new Range(0, 0);
@@ -26,7 +30,7 @@ public interface VerifiedDigestIndexStore {
 
     default void write(Range agreed) {}
 
-    /** Returns what an operator must delete to clear this store. */
+    /** Returns a description of where the range is stored, for error messages that tell an operator what to delete. */
     default String location() {
         return "its data";
     }

@@ -40,8 +40,9 @@ public final class GroupRecoverer {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
-     * The number of terms by which a recovered group jumps ahead. It exceeds the number of elections that a surviving
-     * replica can start between reporting its term and being stopped.
+     * The amount that is added to the highest reported term to get the recovered group's term. A surviving replica can
+     * still start elections after it has reported its term, until it is stopped. This margin is larger than the number
+     * of such elections, so the new term is higher than any old one.
      */
     private static final long TERM_MARGIN = 1000;
 
@@ -178,8 +179,9 @@ public final class GroupRecoverer {
         }
 
         /**
-         * Refuses the recovery if the remaining replicas may still form a majority. An unreachable replica always
-         * counts as a voter, since the survivor's configuration may be stale.
+         * Refuses the recovery if the remaining replicas may still form a majority. The voters are taken from the
+         * configuration of the most up-to-date surviving replica. That configuration may be stale, so every unreachable
+         * replica is counted as a voter too.
          */
         private void requireNoMajority(
                 CatalogueGroupRecord row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
@@ -200,9 +202,9 @@ public final class GroupRecoverer {
         }
 
         /**
-         * Returns whether no surviving replica can reach a majority of the voters in its own configuration. This can
-         * happen during a replica move: if most of the old voters are lost, the new replicas cannot help, however many
-         * of them are running.
+         * Returns true if every surviving replica has lost a majority of the voters that its own configuration lists.
+         * This can be true even though most replicas are running. During a replica move, the new replicas are not
+         * voters yet, so they cannot make up for lost voters.
          */
         private boolean allLackMajority(CatalogueGroupRecord row, List<Long> lost) {
             List<Long> sound = row.replicas().stream()

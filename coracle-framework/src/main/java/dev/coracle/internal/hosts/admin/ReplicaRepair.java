@@ -17,9 +17,11 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces this host's stopped replica of a group with a fresh copy. The group first removes the replica from its
- * members. Committing that removal proves that the other replicas have all committed entries. The replica is then
- * removed from the catalogue, and the group gets a new replica.
+ * Replaces this host's stopped replica of a group with a fresh copy.
+ *
+ * <p>The group first removes the replica from its membership. The other replicas must commit that removal on their own,
+ * which proves that they have every committed entry. The replica is then removed from the cluster's catalog of groups,
+ * and the group gets a new replica.
  */
 public final class ReplicaRepair {
     private final long host;
@@ -32,7 +34,10 @@ public final class ReplicaRepair {
         this.replicas = replicas;
     }
 
-    /** Removes this host's replica from its group, and replies once the catalogue has forgotten the replica. */
+    /**
+     * Removes this host's replica from its group. Replies once the replica has also been removed from the cluster's
+     * catalog of groups.
+     */
     public void repair(String group, long deadlineNanos, Reply<VoidResult> caller) {
         Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();

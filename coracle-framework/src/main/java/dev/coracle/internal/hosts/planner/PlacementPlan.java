@@ -5,13 +5,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The placement changes that the planner proposes, with at most one step per group.
+ * The changes to the placement of replicas that the planner proposes, with at most one step per group.
  *
  * @param due the steps that can start now
- * @param later the moves that wait for their target host, for missing copies to be replaced, or for moves to be resumed
- * @param obstacles the reasons why some groups cannot be placed as they should be
+ * @param later the replica moves that cannot start yet, because their target host is not ready, lost replicas must be
+ *     replaced first, or moves are paused
+ * @param obstacles the reasons why some groups cannot be placed as configured
  * @param reasons the reason for each step that changes a group's hosts, by group name
- * @param lacksHeap whether a replica that needs a host did not fit in some host's heap
+ * @param lacksHeap whether any host was rejected for a new replica because it has too little free heap
  */
 public record PlacementPlan(
         List<Rearrange.Step> due,

@@ -5,14 +5,17 @@ import dev.coracle.internal.state.RunningCommandTracker;
 
 /** Prevents a state machine's {@code apply} from blocking on a request to any group of the same host. Thread-safe. */
 public final class ApplyDeadlockGuard {
-    @SuppressWarnings("ThreadLocalUsage") // Not static, because each host guards only its own futures.
+    @SuppressWarnings("ThreadLocalUsage") // Not static, because each host has its own guard.
     private final ThreadLocal<RunningCommandTracker> lastUsed = new ThreadLocal<>();
 
     void watch(RunningCommandTracker tracker) {
         tracker.noteIn(lastUsed);
     }
 
-    /** Makes a dispatcher's futures throw if they are awaited inside {@code apply}, and returns the dispatcher. */
+    /**
+     * Configures a dispatcher so that blocking on one of its futures from inside a state machine's {@code apply} method
+     * throws an exception. Returns the same dispatcher.
+     */
     public CallbackDispatcher protect(CallbackDispatcher callbacks) {
         callbacks.forbidWaitsWhen(() -> {
             RunningCommandTracker tracker = lastUsed.get();

@@ -7,14 +7,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a host's route to one group's leader, and the host's client for that group. Each is created on first use, and
- * is kept for as long as the host knows the group. Thread-safe.
+ * Holds two objects that a host needs for one group: the router that sends the host's internal requests to the group's
+ * leader, and the application's client for the group. Each is created on first use, and is kept for as long as the host
+ * knows the group. Thread-safe.
  */
 public final class GroupClientHolder {
     private final AtomicReference<@Nullable LeaderRequestRouter> route = new AtomicReference<>();
     private final AtomicReference<@Nullable Object> client = new AtomicReference<>();
 
-    /** Returns the route for the host's own requests to the group's leader, creating it if necessary. */
+    /** Returns the router that sends the host's internal requests to the group's leader, creating it if necessary. */
     LeaderRequestRouter route(Supplier<LeaderRequestRouter> newRoute) {
         return once(route, newRoute);
     }

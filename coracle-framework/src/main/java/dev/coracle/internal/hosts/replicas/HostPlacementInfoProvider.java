@@ -26,9 +26,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Describes this host to the planner. Thread-safe.
+ * Reports this host's zone, free capacity and replicas to the planner that assigns replicas to hosts. Thread-safe.
  *
- * @param types the replica count of each group type, by type name; 0 means a replica on every host
+ * @param types the configured number of replicas for each group type, by type name; 0 means a replica on every host
  */
 public record HostPlacementInfoProvider(
         long id,
@@ -41,7 +41,7 @@ public record HostPlacementInfoProvider(
         HeapGauge heap,
         BooleanSupplier awaitsVote) {
     /**
-     * The minimum size of a replica's log at which a snapshot is taken to get a more exact estimate of the replica's
+     * The log size from which it is worth taking a snapshot of a replica just to improve the estimate of the replica's
      * size.
      */
     private static final long MIN_LOG_BYTES = 4 << 10;
@@ -66,8 +66,8 @@ public record HostPlacementInfoProvider(
             }
         }
         Map<Long, GroupSize> sizes = sizes(own);
-        // Report at least the sum of the replicas' sizes, because the JVM's figure is from the last garbage collection
-        // and may be outdated. The result is only displayed.
+        // The JVM measured its heap usage at the last garbage collection, so that value may be outdated. Use the sum of
+        // the replicas' estimated sizes if it is larger. The result is only shown to operators.
         long usedBytes = Math.max(
                 heap.liveBytes(),
                 sizes.values().stream().mapToLong(GroupSize::heapBytes).sum());
@@ -145,9 +145,10 @@ public record HostPlacementInfoProvider(
     }
 
     /**
-     * Estimates the size of each replica's state as the size of its snapshot plus its log. The heap estimates are
-     * reduced if the JVM uses less heap than they add up to. They are never increased, because the JVM's figure
-     * includes garbage.
+     * Estimates the size of each replica's state as the size of its snapshot plus its log.
+     *
+     * <p>If the estimates for the on-heap replicas add up to more than the JVM's heap usage, they are scaled down. They
+     * are never scaled up, because the JVM's heap usage also includes garbage.
      */
     private Map<Long, GroupSize> sizes(List<ReplicaSlot> own) {
         record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}
@@ -184,8 +185,8 @@ public record HostPlacementInfoProvider(
     }
 
     /**
-     * Returns why this host cannot take any replica, or the empty string if it can. The heap is not considered, since
-     * its usage includes garbage.
+     * Returns the reason why this host cannot accept any new replica, or an empty string if it can. Only disk space is
+     * checked, because the measured heap usage includes garbage and is therefore unreliable.
      */
     private static String shortage(long freeDiskBytes) {
         return freeDiskBytes >= 0 && freeDiskBytes < HostFreeCapacityCalculator.MIN_DISK_BYTES

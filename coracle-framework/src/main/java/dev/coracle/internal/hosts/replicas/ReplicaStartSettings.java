@@ -5,8 +5,9 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import java.util.function.Supplier;
 
 /**
- * The group type and settings with which this host starts replicas of one group.
+ * The group type and settings with which this host starts its replica of one group.
  *
- * @param replicas creates the settings and a new state machine for each start; it runs application code
+ * @param replicas a factory that is called at each start of the replica, and returns the settings together with a new
+ *     state machine. The factory runs application code
  */
 public record ReplicaStartSettings(GroupTypeSettings<?, ?, ?> type, Supplier<MemberConfiguration<?, ?, ?>> replicas) {}

@@ -116,9 +116,9 @@ public final class CommitStallDetector {
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // All voters are reachable, so do not report a stall. Rewind the wait to two election timeouts, which makes
-            // tick() clear activeVoters. The voters must then respond again, so that one that becomes unreachable later
-            // is noticed.
+            // All voters are reachable, so do not report a stall. Set waitedTicks back to two election timeouts, the
+            // point at which tick() clears activeVoters. Every voter must then respond again, which detects a voter
+            // that becomes unreachable later.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;

@@ -36,8 +36,8 @@ public final class ElectionPolicy {
     }
 
     /**
-     * Tells whether a message asks this node to take over leadership while the node is unhealthy. Such a message is
-     * ignored, and the leader's transfer times out.
+     * Checks whether this node should ignore a message because it is a {@code TimeoutNow} and this node is too
+     * unhealthy to lead. The leader's attempt to transfer leadership to this node then times out.
      */
     public boolean declines(Message message) {
         return message instanceof Message.TimeoutNow && health.declinesLeadership();

@@ -135,13 +135,13 @@ public final class LeaderHandover {
         }
         long leaderNow = core.status().softState().leader();
         if (leaderNow != nodeState.leader()) {
-            return; // NodeState still shows the old leader. The event loop calls this method again after updating it.
+            return; // NodeState is outdated. The event loop updates it and then calls this method again.
         }
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
         } else if (leaderNow == id && core.status().transferee() != pending.target) {
-            // Postpone the next automatic leadership transfer. After this failed transfer, the caller may try a
-            // membership change instead, and the Raft core refuses those during a transfer.
+            // The requested transfer has failed, and the caller may now try a membership change instead. The Raft core
+            // refuses membership changes during a leadership transfer, so postpone the next automatic transfer.
             nextOfferTick = Math.max(nextOfferTick, ticks.now() + pauseTicks / PAUSE_TIMEOUTS);
             resumeLeavingJoint();
             pending.fail(new Failure(
@@ -192,7 +192,7 @@ public final class LeaderHandover {
         }
         Status.PeerProgress successor = successor(status, List.of());
         if (successor == null) {
-            return; // There is no other voter that could lead.
+            return; // Remain the leader, because there is no other voter.
         }
         if (triedTransfer) {
             LOGGER.warn("{} steps down: its disk hangs, and no other node took over", name);

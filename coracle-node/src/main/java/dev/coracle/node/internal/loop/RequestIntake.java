@@ -102,7 +102,10 @@ final class RequestIntake {
         return count;
     }
 
-    /** Serves a request that does not need a leader, or passes it to the component that will serve it later. */
+    /**
+     * Handles a request that does not need a leader. The request is either completed immediately, or passed to the
+     * component that will complete it later.
+     */
     private void serve(Request<?> request, long nowNanos) {
         if (request instanceof Request.ReadAt read) {
             readsAtIndex.add(read);
@@ -114,9 +117,9 @@ final class RequestIntake {
             askStatus.done(statusReporter.status(nowNanos));
             openRequests.forget(request);
         } else if (request instanceof Request.Campaign campaign) {
-            // Do not campaign while a leader may still hold a lease that relies on this node not voting. A sole voter
-            // may campaign anyway, but only if it knows no leader. A known leader could be left over from an earlier
-            // configuration, and could still hold a lease.
+            // Do not campaign while a leader may hold a lease, because the lease relies on this node not voting. A node
+            // that is the only voter is exempt, unless it knows of a leader. Such a leader was elected under an earlier
+            // configuration, and may still hold a lease.
             boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
             if (!bound) {
                 core.campaign();

@@ -15,9 +15,9 @@ import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes outgoing Raft messages to the transport. It also attaches application data to heartbeats, and adds a
- * {@code LeaseWaiver} flag to a heartbeat if the leader will not use it to obtain a read lease. Used only by the node's
- * event loop.
+ * Passes outgoing Raft messages to the transport, and attaches application data to heartbeats. If the leader will not
+ * use a heartbeat to obtain a read lease, the heartbeat also gets a {@code LeaseWaiver} flag, which allows the follower
+ * to vote before its election timeout has passed. Used only by the node's event loop.
  */
 public final class Outbox {
     private final long group;

@@ -106,8 +106,9 @@ public final class SnapshotPermits {
             restNanos = Long.MAX_VALUE;
             SnapshotWork next = writer.peek();
             if (!(next instanceof SnapshotWork.Write)) {
-                // Do not run the writer if its queue is empty. A snapshot task could arrive just then, and the writer
-                // would start it without a permit.
+                // The next task is not a snapshot write, so it needs no permit. If there is no task at all, do not call
+                // the writer. A snapshot write could be queued at that very moment, and the writer would start it
+                // without a permit.
                 return next == null ? 0 : writer.doWork(nowNanos);
             }
             if (!maybeAcquire(this, nowNanos)) {

@@ -83,7 +83,10 @@ public final class CommitHandler {
         releaseCommitted(nowNanos);
     }
 
-    /** Queues the restore of a leader's snapshot, and fails the pending proposals whose indexes the snapshot covers. */
+    /**
+     * Handles a snapshot that was received from the leader. Tells the applier to restore the state machine from the
+     * snapshot, and fails the pending proposals whose log indexes the snapshot covers.
+     */
     public void onSnapshotInstalled(SnapshotMetadata snapshot) {
         nodeState.setConfiguration(snapshot.confState());
         proposals.skipTo(snapshot.index(), openRequests::failSkipped);
@@ -92,8 +95,8 @@ public final class CommitHandler {
     }
 
     /**
-     * Queues committed entries for the state machine. It stops at a configuration change that the commit index on disk
-     * does not cover yet.
+     * Passes the waiting committed entries on to the state machine's queue. A configuration change, and all entries
+     * after it, keep waiting until the commit index stored on disk has reached that change.
      */
     public void releaseCommitted(long nowNanos) {
         Message.StorageApply next = committed.poll();

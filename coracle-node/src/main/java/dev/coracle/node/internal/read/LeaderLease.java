@@ -47,11 +47,12 @@ public final class LeaderLease {
     private boolean demanded;
 
     /**
-     * The last time at which this leader sent a lease waiver, which is a heartbeat flag that allows the follower to
-     * vote early. Valid only if {@link #waived} is true.
+     * The last time at which this leader sent a lease waiver. A waiver is a heartbeat flag that allows the follower to
+     * vote before its election timeout has passed. Valid only if {@link #waived} is true.
      *
-     * <p>The field is used only to assert that no waiver is sent between the start of a lease's heartbeat round and the
-     * end of that lease. Otherwise a follower could count toward the lease's quorum and still vote early.
+     * <p>The field is used only in an assertion: no waiver may be sent from the start of the heartbeat round that
+     * establishes a lease until that lease ends. The lease relies on the responding followers not voting, and a waiver
+     * would allow them to vote.
      */
     private long waivedNanos;
 
@@ -92,11 +93,12 @@ public final class LeaderLease {
     }
 
     /**
-     * Decides whether the next heartbeat carries a lease waiver, which allows followers to vote early if this leader
-     * crashes. Waivers are sent only with {@code fastFailover}, and only once every lease has certainly expired.
+     * Returns whether the next heartbeat should carry a lease waiver. A waiver allows followers to vote before their
+     * election timeout has passed, which speeds up the failover if this leader crashes.
      *
-     * <p>That is the case two lease durations after the last lease read. A lease can start up to one duration after
-     * such a read, and then lasts for another.
+     * <p>Waivers are sent only if {@code fastFailover} is enabled, and only when no lease can be valid any more. A
+     * lease can start up to one lease duration after a read has asked for it, and then lasts for one more duration.
+     * This method therefore returns false until two lease durations after the last such read.
      */
     public boolean maybeWaive() {
         long nowNanos = now();
@@ -148,7 +150,7 @@ public final class LeaderLease {
         held = false;
     }
 
-    /** Ends the lease for the rest of this term. */
+    /** Ends the current lease, and prevents any new lease in the given term. */
     public void end(long leaderTerm) {
         held = false;
         endedTerm = leaderTerm;

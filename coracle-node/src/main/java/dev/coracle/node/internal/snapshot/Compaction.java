@@ -53,11 +53,14 @@ public final class Compaction {
     private long checkedAtTick;
     private long checkedLastIndex;
 
-    // The tick at which the log was last seen to grow, and its last index at that time.
+    // The tick at which the log was last seen to grow, and the log's last index at that tick.
     private long grewAtTick;
     private long seenLastIndex;
 
-    /** The size of the last snapshot that this node took, as an estimate of the state's size. */
+    /**
+     * The size in bytes of the last snapshot that this node took. It is used as an estimate of the size of the state
+     * machine's data.
+     */
     private long stateBytes;
 
     public Compaction(
@@ -81,7 +84,8 @@ public final class Compaction {
         this.wakeStorage = channels.wakeStorage();
         this.receivers = new SnapshotReceivers(settings, ticks);
         log.includeRetained();
-        // The store deletes only whole files, so it may still hold entries that were compacted before the restart.
+        // Repeat the last compaction. The log store deletes only whole files, so after a restart it may again contain
+        // entries that had already been compacted.
         log.compact(firstForCatchUp() - 1);
     }
 
@@ -114,9 +118,12 @@ public final class Compaction {
     }
 
     /**
-     * Evicts this node's cached log entries that are no longer useful, to free shared cache memory for other Raft
-     * groups. If the log has not grown for an election timeout, all entries are evicted, because a follower or state
-     * machine that still needs them is slow anyway. Called at each tick.
+     * Evicts entries from this node's log cache, to free the shared cache memory for other Raft groups. Called at each
+     * tick.
+     *
+     * <p>Normally, an entry is evicted once the state machine has applied it and all followers have stored it. If the
+     * log has not grown for an election timeout, all entries are evicted. A follower or state machine that still needs
+     * them by then is so slow that it can read them from disk.
      */
     public void shrinkCache(long applied) {
         if (log.lastIndex() != seenLastIndex) {
@@ -149,17 +156,18 @@ public final class Compaction {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // The leader keeps entries for a follower that was sent a snapshot until the follower has reached "first".
-        // Check for that only right after a new snapshot, when "first" is recent. At other times the follower could
-        // reach an outdated "first" while still far behind, and the next compaction would discard entries that it
-        // needs.
+        // After sending a snapshot to a follower, the leader keeps the later entries until the follower has caught up
+        // to the index "first". Check whether it has caught up only right after a new snapshot, because only then is
+        // "first" close to the end of the log. At other times, a follower could pass "first" while still being far
+        // behind. The next compaction would then discard entries that it needs.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long needed = firstNeeded.getAsLong();
         long kept = needed < first && store.spareBytes() > 0 ? Math.max(needed, log.firstIndex()) : first;
         for (Status.PeerProgress peer : status.progress()) {
             kept = keepFor(peer, kept, end);
         }
-        // Entries that are being read from disk are kept, so the log may be compacted less than requested.
+        // The log does not discard entries that are currently being read from disk, so upTo may be lower than
+        // requested.
         long upTo = log.compact(kept - 1);
         hasNewSnapshot = false;
         retainsForFollowers = upTo < first - 1;
@@ -173,17 +181,18 @@ public final class Compaction {
     }
 
     /**
-     * Returns the index at which the log should start so that a peer can catch up without a snapshot. Returns
-     * {@code kept} if the peer needs no earlier entries, or if they would take too much space.
+     * Returns the index of the oldest entry that the log must keep so that a peer can catch up without a snapshot.
+     * Returns {@code kept} if the peer needs no entries before that index, or if the entries that it needs would take
+     * too much space.
      *
-     * @param kept the index of the oldest entry that is kept in any case
+     * @param kept the index of the oldest entry that is kept regardless of this peer
      */
     private long keepFor(Status.PeerProgress peer, long kept, long end) {
         long bytes = settings.checkpoints ? stateBytes : 0;
         long mayLack = peer.match() + 1;
-        // "mayLack" is the first entry that the peer may be missing, and "lacks" is the first that it is assumed to be
-        // missing. They differ only while the match index is 0, because the peer has not answered this leader yet. Its
-        // next index is then the best guess.
+        // Estimate the first entry that the peer is missing. Normally this is the entry after its match index. But a
+        // match index of 0 only means that the peer has not responded to this leader yet. In that case, the peer's next
+        // index is the better estimate.
         long lacks = peer.match() == 0 ? peer.next() : mayLack;
         SnapshotReceivers.Receiver receiver = receivers.get(peer.id());
         if (receiver != null) {

@@ -50,12 +50,19 @@ public final class CommittedEntries {
         return message instanceof Message.InstallSnapshot && !waiting.isEmpty();
     }
 
-    /** Checks that no committed entries are still waiting when a leader's snapshot replaces the log. */
+    /**
+     * Asserts that this queue is empty. Called when a snapshot from the leader replaces the log, because all earlier
+     * committed entries must have been passed on by then.
+     */
     public void requireNone() {
         Check.that(waiting.isEmpty(), "a snapshot overtakes committed entries");
     }
 
-    /** Returns the index of the last entry in the batch that needs a durable commit index, or 0 if there is none. */
+    /**
+     * Returns the value that the commit index on disk must reach before the batch may be applied, or 0 if the batch
+     * need not wait. This is the index of the batch's last configuration change, or of its last entry if all entries
+     * must wait.
+     */
     private long neededCommit(Message.StorageApply committed) {
         List<Entry> entries = committed.entries();
         for (int i = entries.size() - 1; i >= 0; i--) {

@@ -14,9 +14,10 @@ public final class Addresses {
     private Addresses() {}
 
     /**
-     * Reads {@code host:port} or {@code [IPv6]:port}.
+     * Parses an address of the form {@code host:port} or {@code [IPv6]:port}.
      *
-     * @throws IllegalArgumentException if {@code text} is neither, naming {@code field}
+     * @param field the name of the setting, for the error message
+     * @throws IllegalArgumentException if {@code text} has neither form
      */
     public static HostPort parse(String field, String text) {
         try {

@@ -7,10 +7,12 @@ import java.io.IOException;
 import java.util.function.Consumer;
 
 /**
- * The web API of one member: {@link MemberRoutes}, {@link MonitoringRoutes} and the command's own {@link StateRoutes} on one
- * {@link WebServer}. Any member serves any request. {@link Refusals} lists the statuses of errors.
+ * The HTTP API of one member. One {@link WebServer} serves the {@link MemberRoutes}, the {@link MonitoringRoutes}, and
+ * the {@link StateRoutes} of the application. A request may be sent to any member. {@link Refusals} lists the HTTP
+ * status codes for errors.
  *
- * <p>Ids and terms are decimal u64. {@code HEAD} is answered as {@code GET}, without the body.
+ * <p>IDs and terms are written as unsigned 64-bit decimal numbers. A {@code HEAD} request gets the same response as
+ * {@code GET}, but without the body.
  */
 public final class WebApi implements AutoCloseable {
     private final MemberRoutes member;
@@ -18,11 +20,12 @@ public final class WebApi implements AutoCloseable {
     private final WebServer server;
 
     /**
-     * Listens at {@code address}. Requests that need the member are answered with 503 until {@link #serve} is called.
+     * Starts a web server at {@code address}. Until {@link #serve} is called, requests that need a running Raft member
+     * get HTTP status 503.
      *
-     * @param logLevels sets the log levels from a text like {@code CORACLE_LOG}; throws an {@link IllegalArgumentException} for
-     *     an invalid text
-     * @throws IOException if it cannot listen there
+     * @param logLevels a callback that sets the log levels from a string in the format of {@code CORACLE_LOG}. It must
+     *     throw an {@link IllegalArgumentException} if the string is invalid
+     * @throws IOException if the address cannot be bound
      */
     public WebApi(HostPort address, PendingRequests pending, Consumer<String> logLevels, StateRoutes state)
             throws IOException {

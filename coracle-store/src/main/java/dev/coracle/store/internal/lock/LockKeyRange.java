@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key range of one lock of any kind, derived from its keys alone. Used to list and inspect locks that other
- * processes hold.
+ * Identifies a lock by its kind, its name, and the range of store keys that contains its holders and waiters. All three
+ * can be derived from the keys in the store, which makes it possible to list and inspect the locks of other processes.
  */
 record LockKeyRange(Kind kind, String name, Span span) {
     /** An upper bound on the size of a lock's key, even with the longest allowed name. */
@@ -33,7 +33,11 @@ record LockKeyRange(Kind kind, String name, Span span) {
     private static final Pattern OF_SEMAPHORE =
             Pattern.compile(StructureKeyNaming.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
 
-    /** The first holders and waiters of a lock in queue order, and the number of further keys that are not listed. */
+    /**
+     * The holders and waiters of a lock, in queue order. The lists may be truncated.
+     *
+     * @param unlisted the number of holders and waiters that were left out of the lists
+     */
     record Content(List<KeyValue> holders, List<KeyValue> waiters, long unlisted) {}
 
     /** Returns the lock that a key belongs to, or null if the key does not look like a lock's key. */

@@ -25,8 +25,8 @@ final class LockOwnerResolver {
     private static final int MAX_TEXT_CHARS = 200;
 
     /**
-     * The length at which values are truncated. A value of {@link LockOwnerInfoKeys} is always shorter, but any client can
-     * write longer ones.
+     * The length in bytes at which the description of a lock's owner is truncated. The values that Coracle writes to
+     * {@link LockOwnerInfoKeys} are always shorter, but any client can overwrite those keys with longer values.
      */
     private static final int MAX_VALUE_BYTES = 16 << 10;
 
@@ -80,8 +80,9 @@ final class LockOwnerResolver {
     }
 
     /**
-     * Describes the holder of a ShedLock key, whose value begins with the holder's host name. ShedLock's leases are
-     * never renewed, so if the key was written only once, the age of its lease tells when the lock was acquired.
+     * Returns a description of the process that holds a ShedLock lock. The host name is taken from the start of the
+     * key's value. The time of acquisition is taken to be the time when the key's lease was granted, because ShedLock's
+     * leases are never renewed. That time is reported only if the key has not been rewritten since.
      */
     private CompletableFuture<Contender> task(KeyValue entry) {
         CompletableFuture<Optional<Instant>> since = entry.version() > 1

@@ -31,7 +31,8 @@ final class LockRequestThrottle {
     CompletableFuture<StoreResponse> send(Supplier<CompletableFuture<StoreResponse>> request) {
         Call call = new Call(request);
         scheduler.whenDone(call.reply, () -> leave(call));
-        // Start in a scheduler step, so that an error always fails the reply and frees the slot.
+        // Start the request through the scheduler, which catches any error and fails the reply. Failing the reply in
+        // turn removes the request from the set of running requests.
         scheduler.whenDone(
                 CompletableFuture.completedFuture(true),
                 (now, failure) -> {
@@ -52,7 +53,8 @@ final class LockRequestThrottle {
     }
 
     /**
-     * Frees a call's slot and starts the next queued call. Idempotent, so it can be called again after it has thrown.
+     * Removes a finished call from the running or queued calls. If it was running, the next queued call is started.
+     * This method is idempotent, so it is safe to call again if it throws.
      */
     private synchronized void leave(Call call) {
         waiting.remove(call);

@@ -125,7 +125,8 @@ final class QueueBasedLock implements FencedLock {
             try {
                 threads.enter(contest.queue, hold.get());
             } catch (OutOfMemoryError noMemory) {
-                // Release the hold, because no thread is recorded as its owner and could unlock it.
+                // Recording this thread as the lock's owner has failed, so no thread could ever unlock it. Release the
+                // lock now.
                 hold.get().release();
                 throw noMemory;
             }

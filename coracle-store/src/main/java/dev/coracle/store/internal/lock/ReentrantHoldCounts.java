@@ -7,8 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
 
 /**
- * Tracks the holds that threads have acquired through the {@link Lock} interface, with their reentrancy counts. Each
- * thread accesses only its own entries.
+ * Tracks which locks each thread has acquired through the {@link Lock} interface, and how many times it has acquired
+ * each one. Each thread accesses only its own entries.
  */
 final class ReentrantHoldCounts {
     private record Owner(Span queue, Thread thread) {

@@ -14,13 +14,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyChangeWaiters {
     /**
-     * Is notified once when a wait ends. It is called on the applier or timer thread, so it must only hand off the
-     * work. An exception on the applier thread stops the member.
+     * A listener that is notified once, when its wait ends. It is called on the applier thread or the timer thread, so
+     * it must pass any real work to another thread. If it throws on the applier thread, the member stops.
      */
     interface Listener {
         /**
-         * Called when the wait ends. The key ranges had no event from the start of the wait up to
-         * {@code quietRevision}.
+         * Called when the wait ends.
+         *
+         * @param quietRevision the last revision up to which none of the awaited keys has changed since the wait began
          */
         void onEnd(StoreState state, long quietRevision);
     }
@@ -30,7 +31,10 @@ final class KeyChangeWaiters {
         private final List<Span> spans;
         private final Listener listener;
 
-        /** The ID of this wait's first key range in the tree. Its other ranges have the following IDs. */
+        /**
+         * The ID of this wait's first key range in the interval tree {@code bySpan}. The wait's other key ranges have
+         * consecutive IDs after this one.
+         */
         private final long firstId;
 
         private Wait(List<Span> spans, Listener listener, long firstId) {
@@ -47,7 +51,10 @@ final class KeyChangeWaiters {
 
     private long nextId;
 
-    /** The latest state whose events have been matched against all waits. */
+    /**
+     * The latest store state that this object has processed. All waits that the events up to this state affect have
+     * already been ended.
+     */
     private StoreState state;
 
     KeyChangeWaiters(StoreState state) {
@@ -58,7 +65,10 @@ final class KeyChangeWaiters {
         return state;
     }
 
-    /** Adds a wait, or returns null if {@code seen} is no longer the latest state. */
+    /**
+     * Registers a listener that waits for a change in the given key ranges. Returns null without registering it if the
+     * store has changed since {@code seen}, the state that the caller has already checked.
+     */
     synchronized @Nullable Wait maybeAdd(List<Span> spans, StoreState seen, Listener listener) {
         if (seen.revision() != state.revision() || seen.clusterId() != state.clusterId()) {
             return null;

@@ -53,8 +53,8 @@ public final class LockQueueIndex {
     private final Supplier<RevisionHistory> newest;
 
     /**
-     * The index of each queue, least recently used first. An index is removed while it is updated, so that an
-     * {@link Error} cannot leave a corrupt one.
+     * The sorted index of each lock queue, least recently used first. An index is taken out of this map while it is
+     * being updated. If an {@link Error} interrupts the update, the half-updated index is therefore discarded.
      */
     private final Map<Span, Order> orders = new LinkedHashMap<>();
 
@@ -78,8 +78,9 @@ public final class LockQueueIndex {
     }
 
     /**
-     * Returns the newest key of a queue that was created before {@code createRevision}, or null. Each waiter watches
-     * only this predecessor, so a handover wakes one waiter.
+     * Returns the predecessor of a key in a lock's queue, or null if there is none. The predecessor is the newest of
+     * the keys that were created before {@code createRevision}. Each waiter watches only its predecessor, so releasing
+     * a lock wakes only one waiter.
      */
     public @Nullable KeyValue before(RevisionHistory history, long revision, Span queue, long createRevision) {
         return find(history, revision, queue, false, createRevision);
@@ -114,8 +115,9 @@ public final class LockQueueIndex {
     private Order orderAt(RevisionHistory history, long revision, Span queue, Collection<KeyValue> entries) {
         Order order = orders.remove(queue);
         indexedKeys -= order == null ? 0 : order.places.size();
-        // If another thread has advanced the index beyond the caller's history, use the latest history, which has the
-        // events in between.
+        // Update the cached index to the requested revision, or rebuild it if that is not possible. Another thread may
+        // have advanced the index to a revision that the caller's history does not contain yet. In that case, take the
+        // events for the update from the store's latest history.
         if (order == null
                 || !move(order, order.revision > history.newest() ? newest.get() : history, revision, queue)) {
             order = new Order();

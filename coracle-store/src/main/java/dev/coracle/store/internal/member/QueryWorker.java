@@ -101,8 +101,9 @@ final class QueryWorker {
     }
 
     /**
-     * Returns a retryable refusal for a query that hit an {@link Error}, which may be temporary. Clients would treat an
-     * exception as final.
+     * Returns the response for a query that threw an {@link Error}. The error may be temporary, so the response is an
+     * {@code OVERLOADED} refusal, which clients retry. If the query failed with an exception instead, clients would not
+     * retry it.
      */
     static StoreResponse failedWith(Error error) {
         return new StoreResponse.Refused(
@@ -184,7 +185,8 @@ final class QueryWorker {
 
         private void fail(Throwable failure) {
             future.completeExceptionally(failure);
-            // Release explicitly, because an error may have prevented the future's callback from doing so.
+            // The future's callback normally calls release(), but an Error may have prevented that. Calling it twice is
+            // harmless.
             release();
         }
 
@@ -207,8 +209,8 @@ final class QueryWorker {
             try {
                 worker.execute(() -> run(step));
             } catch (Error error) {
-                // Swallow the error: this may be the applier thread, which must not stop or encode a reply. The query
-                // will time out.
+                // Ignore the error, and let the query time out. The caller may be the applier thread. Rethrowing would
+                // stop that thread, and failing the query would make it encode the response.
                 queued.decrementAndGet();
             }
         }
@@ -229,10 +231,10 @@ final class QueryWorker {
         }
 
         /**
-         * Waits for a change in the given key ranges, or replies {@code nothingYet} if the query has no waiting time
-         * left. Must be called on the worker thread.
+         * Registers this query to wait for a change in the given key ranges. If the query has no waiting time left,
+         * completes it with the response {@code nothingYet} instead. Must be called on the worker thread.
          *
-         * @return false if {@code seen} is no longer the latest state
+         * @return false if nothing was done, because the store has changed since the state {@code seen}
          * @throws StoreException if the limit on waiting queries has been reached
          */
         boolean maybeWait(

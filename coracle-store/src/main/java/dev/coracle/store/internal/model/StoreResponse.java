@@ -28,7 +28,10 @@ public sealed interface StoreResponse {
     /** The reply to a status query, with the store's size and limits. */
     record Status(StoreStatus status) implements StoreResponse {}
 
-    /** The position of a key in a lock's queue. */
+    /**
+     * The response to a waiter that asks for the status of its key in a lock's queue: the key is still waiting, is
+     * first in the queue, or no longer exists.
+     */
     enum Turn implements StoreResponse {
         WAITING,
         FIRST,
@@ -36,8 +39,8 @@ public sealed interface StoreResponse {
     }
 
     /**
-     * A page of events, which may be empty, and the cursor for the next page. If the cursor's {@code skip} is not 0,
-     * the last revision is incomplete.
+     * A page of events, which may be empty, and the cursor for the next page. A page can end in the middle of a
+     * revision's events. The cursor's {@code skip} is then not 0, and the next page has more events of that revision.
      */
     record Changes(List<Event> events, Request.Cursor next) implements StoreResponse {}
 }

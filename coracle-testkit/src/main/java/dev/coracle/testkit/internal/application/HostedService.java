@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A service that only records its starts. Hosts route the requests of a service differently from those of other groups. */
+/**
+ * A {@code GroupService} that does nothing except record when it is started. It exists because hosts route requests
+ * differently for groups that have a service, and the simulation must cover that routing too.
+ */
 public final class HostedService<C, R extends @Nullable Object> implements GroupService<C, R, StateMachine<C, R>> {
     private final StateMachine<C, R> machine;
     private final List<Long> starts = new ArrayList<>();
@@ -26,7 +29,7 @@ public final class HostedService<C, R extends @Nullable Object> implements Group
         starts.add(replica.id());
     }
 
-    /** Returns the id of the replica for each call of {@link #start}. */
+    /** Returns the member IDs of the replicas that were passed to {@link #start}, in the order of the calls. */
     public List<Long> starts() {
         return starts;
     }

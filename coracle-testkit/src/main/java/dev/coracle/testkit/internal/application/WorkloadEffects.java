@@ -10,8 +10,8 @@ import dev.coracle.testkit.internal.base.Numbered;
 import java.time.Instant;
 
 /**
- * Adapts the {@link Effects} of an {@link Application}, whose commands carry request numbers, for a workload's state
- * machine, whose commands do not.
+ * An adapter that lets a workload's state machine use the {@link Effects} of the enclosing {@link Application}. The two
+ * have different command types: the application wraps each of the workload's commands together with a request number.
  */
 public record WorkloadEffects<C>(Effects<Numbered<C>> outer) implements Effects<C> {
     /**

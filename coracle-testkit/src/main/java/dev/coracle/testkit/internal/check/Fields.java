@@ -37,7 +37,10 @@ final class Fields {
         return true;
     }
 
-    /** Returns the remaining varint fields whose numbers are below {@code count}, by their numbers. */
+    /**
+     * Reads the rest of the message, and returns the values of its varint fields in an array that is indexed by field
+     * number. Fields whose number is {@code count} or higher are ignored.
+     */
     long[] numbers(int count) {
         long[] numbers = new long[count];
         while (next()) {

@@ -193,9 +193,9 @@ public final class RaftChecker {
                 continue;
             }
             if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
-                // The member's log differs from the log before the restart, but this is no violation. A later leader
-                // overwrote entries that were uncommitted. The checker reads only synced data, so it missed the new
-                // entries, which were unsynced but happened to survive the restart.
+                // This difference is not a violation: a later leader overwrote uncommitted entries before the restart.
+                // The checker did not see the new entries then, because it reads only synced data. They were not synced
+                // yet, but happened to survive the restart.
                 return;
             }
             violations.report(

@@ -227,7 +227,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
 
     /**
      * Wraps a member's state machine, and reports that machine's results and snapshots to the checker. The wrapper
-     * counts the applied commands, and writes the count at the start of each snapshot.
+     * counts the applied commands, and appends the count to each snapshot.
      */
     public final class CheckedMachine implements StateMachine<C, R> {
         private final StateMachine<C, R> own;
@@ -421,8 +421,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
                                     + ". snapshot() must copy whatever later commands modify");
                 }
                 onSnapshot(pinnedCount, written, pinnedSource);
-                // Write the count after the state, because restoring a store's backup may read the beginning of the
-                // state.
+                // Write the number of applied commands after the state, not before it. When a backup of the key-value
+                // store is restored, the restore code may parse the first bytes of the snapshot as the store's state.
                 out.write(state);
                 new DataOutputStream(out).writeLong(pinnedCount);
             }

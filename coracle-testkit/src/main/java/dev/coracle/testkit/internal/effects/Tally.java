@@ -68,8 +68,9 @@ public class Tally implements StateMachine<Order, Long> {
     private final int group;
 
     /**
-     * The whole state: counters, such as "sent 2" for the messages to group 2, and the time and sequence of each pending timer.
-     * Counters that are 0 are left out.
+     * The state machine's entire state, as named numbers. Most are counters. For example, "sent 2" counts the messages
+     * sent to group 2. The map also holds the due time and sequence number of each pending timer. Counters that are 0
+     * are left out.
      */
     private final NavigableMap<String, Long> counts = new TreeMap<>();
 
@@ -79,8 +80,10 @@ public class Tally implements StateMachine<Order, Long> {
     }
 
     /**
-     * Creates the state machine for a group. If {@code marksDisk} is true, a group that uses effects gets a state
-     * machine that its host treats as an on-disk one.
+     * Creates the state machine for a group.
+     *
+     * @param marksDisk whether the state machine should implement {@code DiskStateMachine}, so that the host treats the
+     *     group as an on-disk one. Ignored for groups that produce no effects
      */
     public static Tally of(Rules rules, int group, boolean marksDisk) {
         return group >= rules.layout.active()
@@ -217,7 +220,8 @@ public class Tally implements StateMachine<Order, Long> {
                         rules.layout.recipient(other),
                         new Order(Order.Kind.UNWANTED, other, next("unwanted " + other), 0, random.nextInt()));
             default -> {
-                // Add the backlog size to the state, so that the checker notices if members see different sizes.
+                // Make the number returned by backlog() part of the replicated state. If it differs between members,
+                // their states then differ too, which the state machine checker detects.
                 counts.merge("backlogs", effects.backlog(rules.layout.recipient(other)), Long::sum);
                 effects.send(
                         rules.layout.recipient(other),
@@ -279,8 +283,9 @@ public class Tally implements StateMachine<Order, Long> {
     }
 
     /**
-     * A variant that only marks its group as on-disk. The host applies commands to a wrapper around this state machine,
-     * and the wrapper owns the files.
+     * A {@code Tally} that implements {@code DiskStateMachine} only so that the host treats its group as an on-disk
+     * one. The disk methods are never called, because the simulation wraps this state machine in another one that
+     * manages the files.
      */
     private static final class OnDisk extends Active implements DiskStateMachine<Order, Long> {
         OnDisk(Rules rules, int group) {

@@ -25,9 +25,9 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * The extra election timeouts allowed for a group whose hosts have not yet recorded their new addresses. If the
-     * root group has a leader without one of these hosts, the others search for that host only after a probe of its old
-     * address has timed out, which takes two seconds.
+     * The additional time, in election timeouts, that a check allows if a host's address has changed and other hosts
+     * still use the old one. If the root group can elect a leader without that host, the other hosts first probe the
+     * old address. They search for the new address only after the probe has timed out, which takes two seconds.
      */
     private static final int ELECTION_TIMEOUTS_OF_PROBE =
             (int) (Duration.ofSeconds(2).toNanos() / Timing.ELECTION_NANOS);
@@ -90,8 +90,8 @@ public final class AvailabilityCheck {
      * @param victims the hosts that should stay broken if possible
      */
     void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
-        // Once the repaired majority has committed a write, wait three election timeouts before the next check. This
-        // lets membership changes that were accepted earlier take effect first.
+        // Once the repaired majority has committed a write, wait three election timeouts before running the membership
+        // change. This lets any membership changes that were accepted earlier take effect first.
         LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
         new Trial(victims, random, settle, timer::release).step();
     }
@@ -136,7 +136,8 @@ public final class AvailabilityCheck {
         private int waited;
 
         /**
-         * Whether a healthy host has had an outdated address for another healthy host since the last repair or start.
+         * Whether this check must allow extra time for a probe of an outdated address. True if, since a host was last
+         * repaired or started, any healthy host has had an outdated address for another healthy host.
          */
         private boolean mayProbe;
 
@@ -192,9 +193,9 @@ public final class AvailabilityCheck {
         }
 
         /**
-         * Repairs and starts enough members to form a majority. Members may disagree about who the voters are, so there
-         * must be a majority by the list of each repaired member. Returns false
-         * if too many voters of the last committed configuration have lost their disks.
+         * Repairs and starts enough members to form a majority. Members may disagree about who the voters are, so this
+         * method repairs a majority of every configuration that a repaired member currently uses. Returns false if no
+         * majority is possible, because too many voters of the last committed configuration have lost their disks.
          */
         private boolean healMajority() {
             boolean possible = healMajority(cluster.raftChecker().committedBy());

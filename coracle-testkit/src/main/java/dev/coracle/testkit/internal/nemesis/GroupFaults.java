@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects the faults that target one Raft group. Faults that target the hosts' root group use the clients of another
- * group.
+ * Injects the faults that target one Raft group. Some faults also send client requests. If the target is the root group
+ * of a cluster of hosts, those requests go to another group.
  */
 public final class GroupFaults {
     /** The faults that apply only to multi-group hosts, not to standalone members. */
@@ -124,8 +124,8 @@ public final class GroupFaults {
             }
             case CLOSE_REPLICA -> closeReplica(host);
             case SILENT_ROOT -> {
-                // Inject only into a healthy cluster, where no replica is being added. Hosts learn the placement of a
-                // new replica only from the root group.
+                // This fault drops the root group's messages, and hosts learn about new replicas only from the root
+                // group. So inject it only while the cluster is healthy, when no replica is being added.
                 boolean begins = operator.isHealthy();
                 if (begins) {
                     availability.check(host, random);
@@ -138,7 +138,10 @@ public final class GroupFaults {
         };
     }
 
-    /** Makes this group's state machine hang on all hosts for a while, and then until {@code other} has served a write. */
+    /**
+     * Makes this group's state machine hang on all hosts. After a random delay, checks that the group {@code other} can
+     * still commit a write, and then ends the hang. Returns false if the fault was skipped.
+     */
     boolean hangEverywhere(GroupFaults other, int host, SplittableRandom random) {
         if (!(group instanceof HostedGroup<?, ?> hosted) || other.served.equals(group)) {
             return false;

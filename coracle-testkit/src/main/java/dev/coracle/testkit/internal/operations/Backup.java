@@ -13,7 +13,10 @@ public final class Backup {
         this.isOfOneMoment = isOfOneMoment;
     }
 
-    /** Returns whether this kind of backup is guaranteed to be consistent for the messages between its groups. */
+    /**
+     * Returns whether this backup is guaranteed to be consistent across its groups, so that restoring it neither loses
+     * nor duplicates a message between them.
+     */
     public boolean isOfOneMoment() {
         return isOfOneMoment;
     }

@@ -21,8 +21,8 @@ public interface Business {
     List<String> tenants();
 
     /**
-     * Returns the name of the group type that all groups use, except the {@link #deletableShards}. Every group type
-     * must have a replication factor of three.
+     * Returns the name of the application's main group type. All groups have this type, except for the
+     * {@link #deletableShards}. Each of the application's group types must have a replication factor of three.
      */
     String type();
 
@@ -34,15 +34,18 @@ public interface Business {
         return List.of();
     }
 
-    /** Sets whether hosts that start from now on declare the {@link #deletableShards}. */
+    /**
+     * Sets whether {@code configure} declares the shard set of the {@link #deletableShards}. The setting affects only
+     * hosts that start after this call.
+     */
     default void setDeclared(boolean isDeclared) {}
 
     /** Configures a host with the groups, group type and event publishers of the given application release. */
     void configure(RaftHostBuilder host, Release release);
 
     /**
-     * Called before a replica uses its state machine. If {@code isDamaged} is true, the state machine must fail to load
-     * its state.
+     * Called when a replica starts, before it uses its state machine. If {@code isDamaged} is true, the implementation
+     * must make the state machine fail when it loads its state.
      */
     void onReplica(World.Replica replica, StateMachine<?, ?> machine, boolean isDamaged);
 
@@ -66,8 +69,8 @@ public interface Business {
     Reports reports();
 
     /**
-     * Performs any operator actions needed by pending work that a group's state machine manages itself. The future
-     * completes with descriptions of the work that is still pending.
+     * Acts as an operator to unblock a group's pending work, if the group's state machine keeps its own queues of such
+     * work. The returned future completes with a description of each piece of work that is still pending.
      */
     default CompletableFuture<List<String>> settle(HostClient hosts, String group, EffectsStatus status) {
         return CompletableFuture.completedFuture(List.of());
@@ -77,11 +80,15 @@ public interface Business {
     CompletableFuture<?> read(HostClient hosts, String group);
 
     /**
-     * Returns the errors and losses that no operation or status has reported. Called after all groups have been read,
-     * when no work is pending.
+     * Checks the application's final state. Returns a description of each error or data loss that the operator was not
+     * told about, either by an operation's result or by the cluster's status. Called when no work is pending, after
+     * {@code read} has been called for all groups.
      */
     List<String> audit();
 
-    /** Returns the permanent violations that have been detected so far without an audit. */
+    /**
+     * Returns the violations that the application has noticed so far while running, without waiting for the final
+     * {@code audit}. The list contains only violations that cannot resolve themselves later.
+     */
     List<String> findings();
 }

@@ -45,8 +45,9 @@ record HostOperations(Site site, Fleet fleet, Groups groups, Waiting waiting) {
     }
 
     /**
-     * Replaces a host that has lost its data. Claims all groups so that no restore or recovery runs concurrently,
-     * because a restored or recovered group initially has only one replica.
+     * Wipes a host's data, and replaces the host with a new one. This operation reserves all groups, so that no group
+     * is restored or recovered concurrently. A restored or recovered group starts with a single replica, which the wipe
+     * could destroy.
      */
     boolean replaceLost(int machine, boolean removesFirst) {
         return groups.withEverything(() -> {

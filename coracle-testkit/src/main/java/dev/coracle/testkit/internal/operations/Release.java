@@ -3,10 +3,11 @@ package dev.coracle.testkit.internal.operations;
 /**
  * A release of the simulated application.
  *
- * @param version the application version; each version changes the effects of commands in the documented, compatible
- *     way
- * @param mistake 0 for a correct release; otherwise the release also changes the effects of commands that are already
- *     in the log, and the number selects how
- * @param fixedBugs the number of the last simulated bug that is fixed, so that {@code apply} no longer throws for it
+ * @param version the application version. Each version produces different events, messages or timers, but only for new
+ *     commands, as the upgrade guide requires
+ * @param mistake 0 for a correct release. Any other value selects a way in which the release wrongly changes the
+ *     effects of commands that are already in the log
+ * @param fixedBugs the number of the last simulated bug that this release fixes. A bug that is not fixed makes
+ *     {@code apply} throw
  */
 public record Release(int version, int mistake, int fixedBugs) {}

@@ -14,13 +14,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restarts one host with a release in which a replica fails or hangs at its start, checks that the host never becomes ready
- * ({@link Invariant#BAD_RELEASES_HALT}), and rolls the release back.
+ * Tests that a faulty release does not report itself as ready ({@link Invariant#BAD_RELEASES_HALT}). Restarts one host
+ * with a release in which one replica fails or hangs during startup. Then checks that the host never becomes ready, and
+ * rolls the release back.
  */
 final class BadReleaseTrial {
     /**
-     * The duration of the trial. It is longer than a starting host waits for a replica whose group is broken on all
-     * hosts.
+     * How long the trial checks that the host stays unready. A starting host eventually stops waiting for a replica
+     * whose group is broken on all hosts. This duration is longer than that timeout, to check that the timeout is not
+     * applied to a group that works elsewhere.
      */
     private static final Duration LENGTH = Timing.REQUEST_TIMEOUT.multipliedBy(8);
 
@@ -45,8 +47,8 @@ final class BadReleaseTrial {
         }
         List<String> groups =
                 cluster.hostedGroups().stream().map(HostedGroup::name).toList();
-        // Prefer a shard other than the first. A host creates the first state machine of each declaration during
-        // startup, and would not start at all if that failed.
+        // If the state machine's creation is to fail, choose a shard other than shard 0. During startup, a host creates
+        // one state machine for each declared group or shard set. If that one failed, the host would not start at all.
         List<String> laterShards =
                 groups.stream().filter(name -> name.matches(".*/[1-9].*")).toList();
         boolean fails = !laterShards.isEmpty() && random.nextInt(3) > 0;

@@ -53,7 +53,10 @@ public final class EffectsRun implements SeedRun {
     private static final int FLOOD_MESSAGES = 40;
     private static final int RELAY_HOPS = 60;
 
-    /** The faults that this run cannot inject, because they need the application of a {@link WorkloadRun}. */
+    /**
+     * The faults that this run cannot inject, because they work only with the simulated application that a
+     * {@link WorkloadRun} uses.
+     */
     private static final Set<Fault> APPLICATION_FAULTS =
             EnumSet.of(Fault.APPLICATION_THROWS, Fault.THROWING_COMMAND, Fault.MIXED_VERSIONS);
 
@@ -82,10 +85,10 @@ public final class EffectsRun implements SeedRun {
     }
 
     /**
-     * Sets up the run.
+     * Creates the run for a seed.
      *
-     * @param places whether each group has a replication factor instead of running on all hosts; the seed must then be
-     *     odd
+     * @param places whether each group runs on a configured number of hosts instead of on all hosts. If true, the seed
+     *     must be odd, because even seeds use standalone members
      */
     public EffectsRun(long seed, Options options, boolean places) {
         this.seed = seed;
@@ -158,8 +161,8 @@ public final class EffectsRun implements SeedRun {
     }
 
     /**
-     * Sends a write for an availability check. The write also counts as served if the group refuses it because other
-     * groups or its publisher are unavailable.
+     * Sends a write to check that a group is available. A "group is full" refusal also counts as success. It only means
+     * that the group cannot deliver its events or messages, because its publisher or other groups are unavailable.
      */
     private void write(int host, int group, LongConsumer served) {
         RaftGroup<Order, Long> target = shape.groups().get(group);
@@ -285,8 +288,9 @@ public final class EffectsRun implements SeedRun {
     }
 
     /**
-     * Checks backpressure. A group whose publisher is down must start refusing commands in time, and full groups that
-     * send messages in a ring must drain without deadlock.
+     * Checks backpressure in two ways. First, a group whose event publisher is down must refuse new commands before its
+     * backlog exceeds the limit. Second, groups with full queues that send messages to each other in a cycle must not
+     * deadlock.
      */
     private void fillAndEmpty() {
         receiver.setDown(true);

@@ -17,7 +17,10 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
-/** The disaster scenarios that end a run on a cluster of standalone members. */
+/**
+ * The disaster recovery scenarios for a cluster of standalone members, such as rebuilding the cluster from a backup or
+ * from one surviving member. They are run at the end of a simulation.
+ */
 final class MemberScenarios extends FinalScenarios {
     private final Cluster<?, ?> cluster;
 

@@ -21,16 +21,17 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Runs an application through the documented administrative operations for one seed. A {@code Plan} selects
- * administrative operations here, not client requests.
+ * A simulation run, for one seed, in which an operator performs the documented administrative operations while an
+ * application is running. In this kind of run, the operations that a {@code Plan} selects are those administrative
+ * operations, not client requests.
  */
 public final class OperationsRun implements SeedRun {
     private static final int ROUNDS = 2;
     private static final int STEPS = 8;
 
     /**
-     * The number of kinds of operation in one run. It is small so that each kind often overlaps with the others and
-     * with itself.
+     * The number of operation types that are chosen for one run. With only a few types, a run is likely to execute each
+     * pair of types concurrently, including two operations of the same type.
      */
     private static final int KINDS = 5;
 
@@ -61,7 +62,8 @@ public final class OperationsRun implements SeedRun {
     @Override
     public SeedReport run() {
         List<Operation> kinds = new ArrayList<>(List.of(Operation.CREATE, Operation.BACKUP));
-        // Derive the first kind from the seed, so that consecutive seeds cover all kinds.
+        // Choose one operation type by the seed's remainder instead of randomly, so that a series of consecutive seeds
+        // covers every type.
         kinds.add(Operation.values()[Math.floorMod(seed, Operation.values().length)]);
         for (int kind = 1; kind < KINDS; kind++) {
             kinds.add(Operation.values()[random.nextInt(Operation.values().length)]);

@@ -48,8 +48,8 @@ final class PlacementTrial {
     private static final Duration STILL_TIME = Duration.ofNanos(6 * Timing.ELECTION_NANOS);
 
     /**
-     * How many checks, each after waiting {@link #STILL_TIME}, may find the placement of a healthy cluster still
-     * unsettled.
+     * The number of times that the placement of a healthy cluster may be found unsettled before a violation is
+     * reported. Each check first waits for {@link #STILL_TIME}.
      */
     private static final int MAX_LOOKS = 8;
 
@@ -70,7 +70,7 @@ final class PlacementTrial {
     private final int hosts;
     private final int zones;
 
-    /** The record of groups created at run time, or null if all groups of the run are declared. */
+    /** Tracks the groups that the simulated operator creates at run time. Null if this run creates no such groups. */
     private final @Nullable TenantLedger ledger;
 
     /**
@@ -80,8 +80,9 @@ final class PlacementTrial {
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
 
     /**
-     * The name of the group whose replication factor may change once. {@code upgraded} holds the hosts that have
-     * started since that change.
+     * The name of the one group whose replication factor this trial may change. The change happens at most once. It
+     * takes effect on each host when that host restarts, and {@code upgraded} lists the hosts that have restarted
+     * since.
      */
     private String changing = "";
 
@@ -206,8 +207,8 @@ final class PlacementTrial {
         }
 
         /**
-         * Checks that a group spread over three zones never has more than three voters. With four voters, losing one
-         * particular zone would always cost the majority.
+         * Checks that a group in a cluster with three zones never has more than three voters. With four voters, one
+         * zone would contain two of them, and losing that zone would leave no majority.
          */
         private void checkZones(HostedGroup<?, ?> group, List<Long> voters) {
             if (zones == 3 && !group.name().equals(changing) && voters.size() > USUAL_REPLICAS) {
@@ -226,8 +227,8 @@ final class PlacementTrial {
                                         .mapToInt(count -> count)
                                         .max()
                                         .orElse(0)) {
-                    // Remove the host as lost. An ordinary removal would be refused, because no other host could take
-                    // its replicas.
+                    // Remove the host with removeLost(). An ordinary removal would be refused, because no other host
+                    // could take over its replicas.
                     var unused = call("removeLost/1", client -> client.removeLost(lost));
                 }
                 if (!over) {
@@ -372,20 +373,22 @@ final class PlacementTrial {
             Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
             int looks = 0;
             Duration heldUntil = processes.time().plus(BACKUP_HOLD);
-            // If the last call of a backup or a restore is lost, the hosts keep its files until they expire.
+            // If the final request of a backup or a restore is lost, the hosts keep that operation's files until a
+            // timeout expires. So leftover files are not a violation before that timeout.
             boolean mayExpire = cluster.calls().made().stream()
                     .anyMatch(call -> call.contains(".backup") || call.contains(".restore"));
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
                 if (mayExpire && flaw.contains("files")) {
                     mayExpire = false;
-                    // Pause the hosts during the wait. Their heartbeats would generate twenty times as many events as a
-                    // whole run.
+                    // Wait for the leftover files to expire, and pause the hosts meanwhile. Simulating their heartbeats
+                    // for that long would take twenty times as many simulation events as a whole run.
                     IntStream.range(0, processes.hosts()).forEach(host -> processes.pause(host, RESTORE_EXPIRY));
                     processes.run(RESTORE_EXPIRY);
                     end = end.plus(RESTORE_EXPIRY);
                     continue;
                 }
-                // A backup whose client was cut off delays moves until its hold expires.
+                // A backup blocks replica moves while it runs. If its client was disconnected, moves stay blocked until
+                // BACKUP_HOLD has passed.
                 boolean mayBeHeld =
                         flaw.startsWith(NOT_BEGUN) && processes.time().compareTo(heldUntil) < 0;
                 looks += flaw.equals(AVOIDED) || mayBeHeld ? 0 : 1;
@@ -412,7 +415,8 @@ final class PlacementTrial {
             }
             PlacementStatus status = call.join();
             if (status.paused()) {
-                // A pause request with an unknown outcome took effect after the last resume, so resume again.
+                // Moves are paused again, because a delayed pauseMoves request took effect after the last resumeMoves
+                // request. Resume them once more.
                 var unused = call("resumeMoves/0", HostClient::resumeMoves);
                 return "moves are paused";
             } else if (status.obstacles().stream().anyMatch(obstacle -> obstacle.contains("has failed"))) {
@@ -444,8 +448,9 @@ final class PlacementTrial {
         }
 
         /**
-         * Describes any imbalance of a declaration's replicas among hosts. Hosts are compared only within a zone,
-         * because zones differ in size.
+         * Checks that the replicas of a declared group or shard set are spread evenly across the hosts. Returns a
+         * description of the imbalance, or an empty string if there is none. Hosts are compared only with hosts in the
+         * same zone, because zones may have different numbers of hosts.
          */
         private String unevenness(String declaration) {
             Map<String, IntSummaryStatistics> shares = operator.voters().stream()
@@ -481,19 +486,21 @@ final class PlacementTrial {
             }
         }
 
-        /** Runs a {@link Rollout}, in half of the runs while the moves are paused. */
+        /** Runs a {@link Rollout}. With a probability of one half, replica moves are paused first. */
         void rollOut() {
             if (random.nextBoolean()) {
                 processes.runUntilDone(call("pauseMoves/0", HostClient::pauseMoves), CALL_LIMIT);
             }
-            // Reset the move count: the rollout causes new moves, which do not mean that the placement fails to settle.
+            // Too many replica moves after the faults count as a violation. The rollout causes legitimate new moves, so
+            // restart the count.
             movesAfterFaults = 0;
             new Rollout(cluster, steps, random).run();
         }
 
         /**
-         * Starts moving a replica between two hosts of a zone, if possible. Returns in the middle of the move, at one
-         * of the group's configuration changes.
+         * Starts moving a replica between two hosts of the given zone, if possible. Runs the simulation until the group
+         * has made one to three of the move's configuration changes, and then returns without waiting for the move to
+         * finish.
          */
         private void beginMoveWithin(List<Integer> zone) {
             HostedGroup<?, ?> group = cluster.hostedGroups()

@@ -23,7 +23,10 @@ final class SnapshotTransfer {
     private final String address;
     private boolean begun;
 
-    /** The sender's side of a snapshot transfer, which exists before the receiver has accepted the snapshot. */
+    /**
+     * A snapshot that a sender offers to a receiver. This record reports the outcome to the sender, even if the
+     * receiver refuses the snapshot and no transfer starts.
+     */
     private record Offer(SimulatedNetwork network, GroupNetwork sender, Message.InstallSnapshot install) {
         void end(SnapshotStore.Source source, boolean failed) {
             try {

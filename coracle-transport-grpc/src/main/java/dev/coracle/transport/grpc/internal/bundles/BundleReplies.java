@@ -24,8 +24,8 @@ public final class BundleReplies {
     private final long firstNumber;
 
     /**
-     * How long a response may be delayed so that it can be sent together with others. The value is 0 if the bundle's
-     * requests are for several Raft groups, because those responses need not arrive together.
+     * How long a response may be delayed so that it can be sent together with others. The value is 0 if the bundle
+     * contains requests for several Raft groups, because different groups may respond at very different times.
      */
     private final long holdNanos;
 
@@ -33,8 +33,9 @@ public final class BundleReplies {
     private final Consumer<List<CallPart>> sender;
 
     /**
-     * Starts the timer that limits how long responses are delayed. This action is deferred to the end of the current
-     * {@link Burst}, because the remaining responses usually arrive by then and no timer is needed.
+     * The action that starts the timer which limits how long responses are delayed. It runs only at the end of the
+     * thread's current {@link Burst} of work. By then all responses to the bundle have usually been produced, so no
+     * timer is needed.
      */
     private final Burst.Flush startTimer = this::startTimer;
 
@@ -49,16 +50,17 @@ public final class BundleReplies {
     private long heldSinceNanos;
 
     /**
-     * Whether any response to this bundle has been sent. The caller limits how many of its bundles may be without a
-     * response, and no longer counts this bundle after the first response.
+     * Whether at least one response to this bundle has been sent. The first response matters for flow control: the
+     * caller allows only a limited number of bundles that have had no response at all.
      */
     private boolean answered;
 
     /**
      * Creates a collector for the responses to one bundle.
      *
-     * @param firstNumber the number of the bundle's first request
-     * @param sender sends responses without blocking
+     * @param firstNumber the sequence number of the bundle's first request. The other requests are numbered
+     *     consecutively
+     * @param sender the callback that sends a list of responses. It must not block
      */
     public BundleReplies(long firstNumber, List<CallRequest> requests, Timers timers, Consumer<List<CallPart>> sender) {
         this.firstNumber = firstNumber;

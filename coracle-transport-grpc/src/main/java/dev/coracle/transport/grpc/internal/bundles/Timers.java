@@ -2,7 +2,10 @@ package dev.coracle.transport.grpc.internal.bundles;
 
 import java.util.concurrent.Executor;
 
-/** The clock of a connection, and the threads on which it runs short tasks that never block. */
+/**
+ * Provides a connection with the current time, and with an executor for immediate and delayed tasks. The tasks must be
+ * short and must never block.
+ */
 public interface Timers extends Executor {
     long nanoTime();
 

@@ -60,7 +60,8 @@ public final class CallService implements RequestDispatcher.Handler {
         try {
             refusal = refusal(request, group, connection);
         } catch (RuntimeException e) {
-            // The dispatcher reports what a handler throws.
+            // Return a handler that rethrows the exception, so that the dispatcher reports it like any other failure of
+            // a handler.
             return (payload, same, reply) -> {
                 throw e;
             };
@@ -82,8 +83,8 @@ public final class CallService implements RequestDispatcher.Handler {
     }
 
     /**
-     * Returns the error for an unknown cluster ID. A host cannot distinguish a group that it does not run from another
-     * cluster, so both get this error.
+     * Returns the error for a request with an unknown cluster ID. On a host, the ID may belong either to another
+     * cluster or to a group that this host does not run. The host cannot tell which, so the message mentions both.
      */
     private Status unknownCluster(long clusterId) {
         String text = PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
@@ -94,16 +95,17 @@ public final class CallService implements RequestDispatcher.Handler {
 
     private @Nullable Status refusal(CallRequest request, LocalGroup group, Connection connection) {
         Admission admission = config.admission;
-        // Check the cluster kind only for the root group. A caller learns the cluster IDs of the other groups from the
-        // root group.
+        // Check that the caller expects the right kind of application only for requests to the root group. A caller of
+        // any other group has already passed this check, because it learned that group's cluster ID from the root
+        // group.
         Verdict kind = group.id == LocalGroup.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
         if (!kind.isAccepted()) {
             return Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text());
         }
         long node = config.nodeOf(request.from());
         if (node == 0 && request.from() != 0) {
-            // Reject a non-zero sender ID that contains no host ID. Such a caller would be checked as a client, but
-            // then be handled as a member.
+            // The sender ID is not 0, but the host ID in its lower half is 0. Reject the request. It would otherwise
+            // pass the weaker admission check for clients, and then be handled as if it came from a member.
             return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
                     + " must be 0, or have the id of a host as its lower half");
         }

@@ -69,7 +69,8 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
         this.maxFrameBytes = maxFrameBytes;
         timers = new NetworkTimers(threads);
         this.call = call;
-        // A closed connection counts as writable: it discards the replies, which releases their memory.
+        // Treat a canceled call as writable. The queued replies are then sent to it and discarded, which frees their
+        // memory.
         replies = new CallBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
         idle = newWatchdog();
         call.request(1);

@@ -46,7 +46,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The listening side of a transport: puts all services on one port, over gRPC and over frames. */
+/**
+ * The server side of the transport. It offers all services on one port, both through gRPC and through Coracle's own
+ * protocol of frames on a plain connection.
+ */
 public final class TransportServer {
     private static final long IDLE_SECONDS = 300;
     private static final int MAX_METADATA_BYTES = 16 << 10;
@@ -75,7 +78,8 @@ public final class TransportServer {
         Scheduler scheduler = transfers.scheduler();
         FrameTls tls = FrameTls.of(config.serverCredentials);
         boolean encrypted = !(config.serverCredentials instanceof InsecureServerCredentials);
-        // Under TLS, frames need credentials whose certificates can be read.
+        // Accept Coracle's own frame protocol, which bypasses gRPC, only for the native dialect. With TLS, that
+        // protocol also needs direct access to the certificates. If the credentials do not expose them, tls is null.
         boolean acceptsFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
 
         requestBudget = config.requestBudget.atLeast(config.callHandler.reservedRequestBytes());
@@ -151,7 +155,7 @@ public final class TransportServer {
                 .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(Dialer.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(Dialer.KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                // Permit pings at half the callers' interval, to allow for the inaccuracy of their timers.
+                // Allow callers to ping twice as often as they are configured to, because their timers may fire early.
                 .permitKeepAliveTime(Dialer.KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true);
         if (config.dialect == Dialect.RAFT_RS) {
@@ -170,7 +174,10 @@ public final class TransportServer {
         }
     }
 
-    /** The operating system's error message, which gRPC wraps. */
+    /**
+     * Returns the message of an exception's root cause. gRPC wraps the operating system's error, which is the one that
+     * says why the port could not be bound.
+     */
     private static String reason(IOException failure) {
         Throwable root = failure;
         while (root.getCause() != null) {
@@ -194,12 +201,15 @@ public final class TransportServer {
         server.shutdownNow();
     }
 
-    /** Discards the incoming snapshots, on a snapshot thread. */
+    /** Discards all snapshots that are being received. The work is done asynchronously, on a snapshot thread. */
     public void dropSnapshots() {
         snapshotExecutor.execute(snapshots::close);
     }
 
-    /** Discards the incoming snapshots of a group whose inbox was closed, on this thread. */
+    /**
+     * Discards the snapshots that are being received for a group that has been closed. The work is done on the calling
+     * thread.
+     */
     public void dropSnapshots(LocalGroup group) {
         snapshots.drop(group);
     }
@@ -209,7 +219,10 @@ public final class TransportServer {
         connections.close();
     }
 
-    /** Receives message streams and native requests on the event loops, and runs all other methods on thread pools. */
+    /**
+     * Chooses the executor for each gRPC method. Streams of Raft messages and requests in Coracle's native protocol are
+     * received directly on Netty's event loops. All other methods run on thread pools.
+     */
     private final class ExecutorByMethod implements ServerCallExecutorSupplier {
         @Override
         public <Q, R> @Nullable Executor getExecutor(ServerCall<Q, R> call, Metadata metadata) {

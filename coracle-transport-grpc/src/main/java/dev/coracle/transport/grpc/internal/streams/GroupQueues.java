@@ -56,8 +56,8 @@ public final class GroupQueues implements SendQueue {
         long peer;
 
         /**
-         * The ID of the member that was reported as unreachable, or 0. It is reset once the lane has sent all its
-         * items.
+         * The ID of the remote member that was reported to the local node as unreachable, or 0 if none was. It is reset
+         * to 0 once this queue has sent all its items.
          */
         long reported;
 
@@ -72,7 +72,9 @@ public final class GroupQueues implements SendQueue {
     private final Batches codec;
     private final Map<LocalGroup, Lane> lanes = new HashMap<>();
 
-    // Invariant: a non-empty lane is in exactly one of these two queues, and an empty lane is in neither.
+    // The groups' queues (lanes) that have items to send. A lane that has just become non-empty is in "fresh", which is
+    // served first. The other lanes are in "takingTurns". Invariant: a non-empty lane is in exactly one of the two, and
+    // an empty lane is in neither.
     private final ArrayDeque<Lane> fresh = new ArrayDeque<>();
     private final ArrayDeque<Lane> takingTurns = new ArrayDeque<>();
 
@@ -264,7 +266,10 @@ public final class GroupQueues implements SendQueue {
     private final class Frame {
         final List<Batch> batches = new ArrayList<>();
 
-        /** An upper bound for the frame's size, computed as if each item had its own batch. */
+        /**
+         * An upper bound for the frame's size in bytes. It adds the overhead of a batch header for every item, although
+         * items can share a header.
+         */
         long size;
 
         int count;

@@ -34,8 +34,8 @@ public interface SendQueue {
     void reject(LocalGroup group, long to);
 
     /**
-     * Ends a series of additions, and returns a task that makes the added items available for sending. The task must
-     * run in the link's serial context.
+     * Called after one or more calls of {@code add}. Returns a task that makes the added items available for sending.
+     * The caller must run it as one of the link's own tasks, which run one at a time.
      */
     Runnable handOver();
 
@@ -59,6 +59,9 @@ public interface SendQueue {
     /** Records that the link has sent all items, so that the next dropped message is reported again. */
     default void caughtUp() {}
 
-    /** Releases what is kept for a group whose inbox was closed. Its queued items are still sent. Thread-safe. */
+    /**
+     * Releases this queue's state for a group that has been closed. Items that the group has already queued are still
+     * sent. Thread-safe.
+     */
     default void forget(LocalGroup group) {}
 }

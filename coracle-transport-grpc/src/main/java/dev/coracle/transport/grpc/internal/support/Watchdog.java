@@ -17,7 +17,7 @@ public final class Watchdog {
     private final Runnable onStall;
     private final ScheduledFuture<?> checks;
 
-    // Used only by the checks, which run sequentially.
+    // These two fields need no synchronization, because only check() uses them, and its runs never overlap.
     private long lastProgress;
     private int checksWithoutProgress;
 

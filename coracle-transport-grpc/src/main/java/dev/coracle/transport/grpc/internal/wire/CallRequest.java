@@ -9,14 +9,15 @@ import dev.coracle.raft.Bytes;
 import java.io.IOException;
 
 /**
- * A request from the framework, with its addressing information.
+ * An RPC request, together with the IDs of its sender and its target cluster.
  *
  * @param clusterId the ID of the target cluster, or 0 if the caller does not know it yet
- * @param from the caller's ID, or 0 if it has none
- * @param clusterKind the kind of application that the cluster must run, or empty for any
+ * @param from the caller's member ID, or 0 if it has none
+ * @param kind the type of the request, which determines the format of the payload
+ * @param clusterKind the kind of application that the cluster must run, or an empty string to accept any
  */
 public record CallRequest(long clusterId, long from, int kind, Bytes payload, String clusterKind) {
-    /** A request for a cluster of any kind. */
+    /** Creates a request that does not require the target cluster to run a particular kind of application. */
     public CallRequest(long clusterId, long from, int kind, Bytes payload) {
         this(clusterId, from, kind, payload, "");
     }
