@@ -142,9 +142,7 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          * @deprecated Entities no longer schedule retries this way. Use {@link #respondingPart} alone.
          */
         @Deprecated
-        default boolean isTimeForRisks() {
-            return true;
-        }
+        boolean isTimeForRisks();
 
         /**
          * Requests that {@code decide} be called again at the given time, unless it is called earlier for another

@@ -112,6 +112,12 @@ public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, A
     }
 
     @Override
+    @Deprecated
+    public boolean isTimeForRisks() {
+        return true;
+    }
+
+    @Override
     public void wakeAt(Instant time) {
         wakeAt = time;
     }
