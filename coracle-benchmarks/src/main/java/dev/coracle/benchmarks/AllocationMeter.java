@@ -24,7 +24,7 @@ final class AllocationMeter {
         long[] ids = THREADS.getAllThreadIds();
         long[] bytes = THREADS.getThreadAllocatedBytes(ids);
         for (int i = 0; i < ids.length; i++) {
-            // The value is negative for a thread that ended between the two calls above.
+            // The JVM reports a negative byte count for a thread that ended after its ID was listed.
             if (bytes[i] >= 0) {
                 bytesByThread.put(ids[i], bytes[i]);
             }

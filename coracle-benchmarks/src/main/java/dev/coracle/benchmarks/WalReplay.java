@@ -29,8 +29,8 @@ import java.util.zip.CRC32C;
  */
 final class WalReplay {
     /**
-     * The number of full segments in the log. One more is nearly full, so that the unused space after the last record
-     * is read too.
+     * The number of full segments in the log. They are followed by a last segment that is only nearly full, so that the
+     * replay also reads the unused space after the last record.
      */
     private static final int FULL_SEGMENTS = 3;
 

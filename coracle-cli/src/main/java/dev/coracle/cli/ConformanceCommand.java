@@ -7,7 +7,10 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The command {@code conformance}: runs the scripts that describe etcd's raft. */
+/**
+ * The {@code conformance} command, which runs test scripts in the format of etcd's Raft library against Coracle's Raft
+ * core.
+ */
 @Command(
         name = "conformance",
         description =

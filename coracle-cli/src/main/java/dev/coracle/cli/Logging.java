@@ -88,7 +88,7 @@ final class Logging {
         OutOfMemory outOfMemory = new OutOfMemory();
         context.addTurboFilter(outOfMemory);
         Thread.setDefaultUncaughtExceptionHandler(outOfMemory);
-        context.start(); // Needed only because stop() does nothing on a context that is not started.
+        context.start(); // Logback's stop() does nothing unless the context has been started.
 
         context.getLogger(Logger.ROOT_LOGGER_NAME).addAppender(queue);
         byLogger.forEach((name, level) -> context.getLogger(name).setLevel(level));
@@ -104,7 +104,8 @@ final class Logging {
         Map<String, Level> byLogger = parse(levels);
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         for (Logger logger : context.getLoggerList()) {
-            // The root logger always has a level, and gets its new one below.
+            // Clear every logger's level except the root logger's, which must not be null. The new levels are set
+            // below.
             if (!logger.getName().equals(Logger.ROOT_LOGGER_NAME)) {
                 logger.setLevel(null);
             }

@@ -142,7 +142,8 @@ public final class Main {
     }
 
     private static PrintWriter writer(PrintStream stream) {
-        // Without a locale, Java 17 would print a question mark for each accent in a key.
+        // Use UTF-8 instead of ASCII. Java 17 defaults to ASCII if no locale is set, and would then print a question
+        // mark for each non-ASCII character.
         Charset charset = Charset.defaultCharset();
         return new PrintWriter(
                 stream, true, charset.equals(StandardCharsets.US_ASCII) ? StandardCharsets.UTF_8 : charset);

@@ -182,8 +182,8 @@ public final class WalCommand implements Runnable {
         try {
             return HostContents.isIn(disk, directory);
         } catch (IOException e) {
-            // The directory cannot be read, so treat it as a standalone member's directory. The check for such a
-            // directory then reports the read error.
+            // Treat an unreadable directory as a standalone member's directory. Verifying it as such then reports the
+            // read error.
             return false;
         }
     }

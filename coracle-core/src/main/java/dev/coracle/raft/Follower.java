@@ -87,8 +87,8 @@ final class Follower extends Role {
             sendSnapshotRequest();
             return StepOutcome.OK;
         }
-        // The append starts below the commit index. Acknowledge the committed entries, which must match the leader's;
-        // it will resend the rest.
+        // The append starts below this follower's commit index. Committed entries always match the leader's log, so
+        // acknowledge up to the commit index. The leader then resends the entries after that index.
         if (message.index() < raftLog.committed()) {
             raftLog.checkCommitted(message.logTerm(), message.index(), message.entries());
             acknowledge(message.from(), raftLog.committed());
@@ -212,7 +212,8 @@ final class Follower extends Role {
             server.addReadState(message.index(), message.entries().get(0));
         }
         if (server.config.shareCommit) {
-            // The read index is committed in the leader's term, so commit it here too if the entry is present.
+            // The leader has committed the entry at the read index in its current term. If this follower has that
+            // entry, it can advance its own commit index to it.
             server.raftLog.maybeCommit(message.term(), message.index());
         }
         return StepOutcome.OK;
@@ -221,7 +222,8 @@ final class Follower extends Role {
     @Override
     RequestOutcome forgetLeader() {
         if (server.config.readOnlyOption == ReadOnlyOption.LEASE_BASED) {
-            // With lease reads, the leader relies on this follower not voting for another server.
+            // Do not forget the leader, because this follower could then vote for another server. Lease-based reads are
+            // safe only if followers cast no such vote during the lease.
             server.log.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
             return RequestOutcome.LEASE;
         }

@@ -11,13 +11,13 @@ import java.util.function.ToDoubleFunction;
 record GroupMeter(Kind kind, String name, String description, ToDoubleFunction<RaftStatus> value) {
     /** The kind of a meter, which determines how the values of several groups are combined. */
     enum Kind {
-        /** A counter that restarts at 0 when a replica starts. */
+        /** A count of events, which restarts at 0 whenever the replica starts. */
         EVENTS,
         /** A log index, which may temporarily decrease while a restarted replica replays its log. */
         INDEX,
-        /** A gauge whose values are summed. */
+        /** A gauge for which a host reports the sum over its groups. */
         AMOUNT,
-        /** A gauge whose maximum is reported. */
+        /** A gauge for which a host reports the maximum over its groups. */
         AGE
     }
 

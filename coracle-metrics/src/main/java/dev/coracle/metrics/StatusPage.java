@@ -244,7 +244,7 @@ public final class StatusPage {
      *     Use {@link #answer}.
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Not inlinable: callers should pass all headers.
+    @SuppressWarnings("InlineMeSuggester") // Callers should pass all headers to answer(), not copy this body.
     public CompletableFuture<Response> post(String path, @Nullable String fetchSite) {
         return answer("POST", path, name -> name.equals("Sec-Fetch-Site") ? fetchSite : null);
     }

@@ -46,7 +46,7 @@ final class RaceCommand implements Callable<Integer> {
     @Mixin
     private RaceOptions options;
 
-    /** Made by {@link #main}; picocli sets the options. */
+    /** Creates the command, whose options picocli sets later. */
     RaceCommand() {}
 
     /**
@@ -57,7 +57,7 @@ final class RaceCommand implements Callable<Integer> {
         System.exit(commandLine().execute(arguments));
     }
 
-    /** The command as {@link #main} runs it. */
+    /** Returns the picocli command line that {@link #main} executes, with all its type converters. */
     static CommandLine commandLine() {
         return new CommandLine(new RaceCommand())
                 .setCommandName("coracle race")

@@ -26,8 +26,8 @@ final class RaceOptions {
     private static final int MOST_BYTES = 8_192;
 
     /**
-     * The maximum request size for MicroRaft's SQLite store. It puts 1,000 commands into one SQL statement, and SQLite
-     * allows a million characters.
+     * The maximum request size when MicroRaft uses its SQLite store. That store puts 1,000 commands into one SQL
+     * statement, and SQLite limits a statement to a million characters.
      */
     private static final int MOST_SQLITE_BYTES = 400;
 

@@ -19,8 +19,8 @@ import org.springframework.web.bind.annotation.ExceptionHandler;
 @ControllerAdvice
 final class EntityExceptionAdvice extends RaftExceptionAdvice {
     /**
-     * The prefix of the error message for an entity command that hung. Such a failure is a server error rather than a
-     * conflict, but it can be recognized only by its message.
+     * The start of the error message for an entity command that hung. A hung command should get HTTP status 500 rather
+     * than 409 (Conflict), and only its message distinguishes it from other refused commands.
      */
     private static final String HUNG_CALL = "the call has hung";
 

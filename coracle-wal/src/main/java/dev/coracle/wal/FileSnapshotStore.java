@@ -434,8 +434,8 @@ public final class FileSnapshotStore implements SnapshotStore {
         }
 
         /**
-         * Returns the whole file as etcd would write it, or null if its checksum is 0, which etcd treats as an empty
-         * file.
+         * Returns the contents of the snapshot file exactly as etcd would write them. Returns null if the checksum
+         * happens to be 0, because etcd would mistake such a file for an empty one.
          */
         private byte @Nullable [] canonical() {
             Bytes bytes = Bytes.of(Arrays.copyOf(buffer.array(), buffer.position()));

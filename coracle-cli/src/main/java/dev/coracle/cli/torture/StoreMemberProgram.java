@@ -28,7 +28,7 @@ final class StoreMemberProgram {
 
     private StoreMemberProgram() {}
 
-    /** Runs until the thread is interrupted, or the member stops. */
+    /** Runs a store member and its etcd API server until this thread is interrupted or the member stops. */
     static void run(int index, List<String> addresses, Path data, String etcdAddress, Consumer<String> report)
             throws StartException, StorageException, IOException, InterruptedException {
         try (Store store = Store.start(member -> member.raftAddress(addresses.get(index))

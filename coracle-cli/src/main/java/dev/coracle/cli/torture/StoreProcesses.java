@@ -33,8 +33,8 @@ final class StoreProcesses {
     private static final int HOLDERS = 3;
 
     /**
-     * The heap size of the members, which is less than the sum of the store's default limits. It overrides the heap
-     * size in {@link ThisProgram#SMALL}.
+     * The JVM option that sets the members' heap size, overriding the one in {@link ThisProgram#SMALL}. This heap is
+     * smaller than the sum of the store's default memory limits.
      */
     private static final String HEAP = "-Xmx128m";
 
@@ -78,7 +78,10 @@ final class StoreProcesses {
     /** The members' addresses: {@code raft} for other members and Java clients, and {@code etcd} for etcd clients. */
     record Addresses(List<String> raft, List<String> etcd) {}
 
-    /** Starts all processes, and returns once the members are serving and the holders have connected. */
+    /**
+     * Starts all processes, and returns once the members are serving and the lock-holder processes have connected to
+     * them.
+     */
     Addresses start(Evidence evidence) throws IOException, ShellException, InterruptedException {
         List<String> free = freeAddresses(2 * options.nodes());
         List<String> addresses = free.subList(0, options.nodes());

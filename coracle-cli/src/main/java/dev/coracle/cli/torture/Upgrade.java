@@ -65,7 +65,10 @@ final class Upgrade {
         this.out = out;
     }
 
-    /** Returns descriptions of the steps that failed, each with the condition that timed out. */
+    /**
+     * Returns a description of each upgrade step that failed. The description says what the step was waiting for when
+     * it timed out.
+     */
     List<String> failures() {
         return failures;
     }

@@ -16,7 +16,7 @@ record Insert(long key, String value) {
     static final Codec<Insert> CODEC = Codec.of(Insert::encode, Insert::decode);
 
     private byte[] encode() {
-        // The first number selects the variant of the Rust enum.
+        // The leading 0 is bincode's tag for the first variant of the Rust enum, LogEntry::Insert.
         return new Bincode.Writer().u32(0).u64(key).string(value).toByteArray();
     }
 

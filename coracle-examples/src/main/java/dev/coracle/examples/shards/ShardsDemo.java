@@ -33,7 +33,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The command {@code demo shards}: writes to the map from a client, kills a host meanwhile, adds a fourth, and reads everything back. */
+/**
+ * The {@code demo shards} command. It starts three hosts that serve a sharded map, and kills one of them while a client
+ * writes to the map. It then adds a fourth host and reads all entries back.
+ */
 @Command(
         name = "shards",
         description =
@@ -48,7 +51,7 @@ public final class ShardsDemo implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Only picocli reads it.
+    @SuppressWarnings("unused") // Picocli accesses this field through reflection.
     private boolean help;
 
     @Spec
@@ -142,7 +145,7 @@ public final class ShardsDemo implements Callable<Integer> {
             Map<Long, Long> led = client
                     .status()
                     .thenApply(status -> status.groups())
-                    // The hosts may not listen yet.
+                    // The status request can fail while the hosts are still starting. The loop then tries again.
                     .exceptionally(failure -> List.of())
                     .join()
                     .stream()

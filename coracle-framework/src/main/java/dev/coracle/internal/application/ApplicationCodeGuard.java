@@ -54,7 +54,10 @@ public final class ApplicationCodeGuard {
         }
     }
 
-    /** Calls application code. The argument is separate so that frequent callers need no capturing lambda. */
+    /**
+     * Calls an application function with the given argument, and wraps anything that it throws in a
+     * {@code FailedException}. Passing the argument separately saves callers from allocating a capturing lambda.
+     */
     public static <A extends @Nullable Object, T extends @Nullable Object> T call(Function<A, T> code, A argument)
             throws FailedException {
         try {

@@ -86,8 +86,8 @@ public final class CatalogueChangeDelayer {
     }
 
     /**
-     * Runs all delayed changes together. If each ran after its own delay, a steady stream of changes would merely be
-     * shifted in time and never pause.
+     * Runs all delayed catalogue changes together. A backup needs a period without changes. Delaying each change
+     * separately would only shift a steady stream of changes in time, and would leave no such period.
      */
     private void runAll() {
         List<Runnable> changes = List.copyOf(waiting);

@@ -72,10 +72,10 @@ public final class HostBackupRestorer {
     private final Map<String, Options> options = new HashMap<>();
 
     /**
-     * The restore options for the groups of one backup.
+     * The options for restoring the groups in one backup.
      *
      * @param publishes whether the restored groups may publish their events without waiting for an operator
-     * @param lastEvents receives each group's last event when the restore is complete
+     * @param lastEvents called after the restore with the last event that each group had emitted before the backup
      */
     public record Options(boolean publishes, Consumer<LastEvent> lastEvents) {}
 
@@ -95,7 +95,10 @@ public final class HostBackupRestorer {
         }
     }
 
-    /** Adds a single group with its {@link GroupBackupFormat}. */
+    /**
+     * Adds one group to this restore. The stream {@code backup} must contain that group's backup in the
+     * {@link GroupBackupFormat}.
+     */
     public void addGroup(String name, ImmutableGroupProperties traits, InputStream backup, Options wanted)
             throws StartException {
         declare(new GroupDeclaration(name, 0, traits, 0));
@@ -175,8 +178,9 @@ public final class HostBackupRestorer {
     }
 
     /**
-     * Writes a host's data directory like {@link #run}, but without the groups. Their backups are only validated, and
-     * their names are reserved for a later restore into the running cluster.
+     * Writes a host's data directory like {@link #run}, but does not restore the groups' data. It only validates the
+     * groups' backups and reserves the groups' names, so that the groups can later be restored into the running
+     * cluster.
      */
     public void runWithoutGroups(Path path) throws IOException, StartException, StorageException {
         requireGroups();
@@ -248,7 +252,7 @@ public final class HostBackupRestorer {
         return new StartException(StartException.Kind.CONTRADICTION, reason);
     }
 
-    /** Writes the logs of the restored host. {@code id} is the host's ID, which is also its member ID in each group. */
+    /** Writes the Raft logs of the host that is being restored. */
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
         /** Writes one group's replica from its backup. */
@@ -306,7 +310,10 @@ public final class HostBackupRestorer {
                     .found(last, Math.max(world.timeMillis(), backup.timeMillis()), details, required);
         }
 
-        /** Appends an entry and marks it as committed, which allows the log store to move the entry out of memory. */
+        /**
+         * Appends an entry to the log and advances the commit index to it. The log store can move an entry out of
+         * memory only once the entry is committed.
+         */
         void commit(LogStore log, Entry entry) throws StorageException {
             makeRoom(log, entry.encodedSize());
             log.append(GROUP, new HardState(entry.term(), 0, entry.index()), List.of(entry));

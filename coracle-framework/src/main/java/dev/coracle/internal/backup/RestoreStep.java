@@ -33,21 +33,22 @@ public enum RestoreStep {
     ABORT,
     COMMIT,
     /**
-     * Waits until the receiver's replica of a group has started from its restored log, and the replica that it replaces
-     * accepts no more requests.
+     * Waits until the receiving host has started a group's new replica from the restored log. If the new replica
+     * replaces an old one, also waits until the old one has stopped accepting requests.
      */
     AWAIT,
     /**
-     * Returns the receiver's time, and the cluster ID and term of each of its replicas. Release 4d560711 does not
-     * support this step.
+     * Asks a host for its wall-clock time, and for the cluster ID and term of each of its replicas. The older release
+     * built from commit 4d560711 does not support this step.
      */
     TERMS;
 
     /**
-     * The groups that a client wants to restore.
+     * A client's request to restore groups from a backup.
      *
-     * @param declarations the groups' declarations; of their traits, only the type names are used
-     * @param replaces whether existing groups are replaced
+     * @param declarations the declarations of the groups to restore. The type name is the only part of a declaration's
+     *     {@code traits} that is used
+     * @param replaces whether existing groups with the same names are overwritten
      */
     public record Request(List<GroupDeclaration> declarations, List<String> groups, boolean replaces) {
         public ByteWriter write(ByteWriter out) {
@@ -64,7 +65,10 @@ public enum RestoreStep {
         }
     }
 
-    /** Returns a writer that already holds the header of this step's request to the given host. */
+    /**
+     * Starts encoding a request for this step. Returns a writer that already contains the step's ordinal and the ID of
+     * the receiving host.
+     */
     public ByteWriter to(long host) {
         return new ByteWriter().int8(ordinal()).int64(host);
     }

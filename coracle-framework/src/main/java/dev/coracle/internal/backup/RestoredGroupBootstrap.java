@@ -38,9 +38,9 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     private static final long READ_BYTES = 1 << 20;
 
     /**
-     * The number that is added to the last known term, in case the old cluster held further elections. The margin is
-     * small because a later restore may not know the resulting term, and must then exceed it with a term derived from
-     * the current time.
+     * The amount added to the old cluster's last known term, in case that cluster held further elections. The margin is
+     * small so that terms do not run far ahead of the time in milliseconds. A later restore may not know the latest
+     * term, and then relies on the time being greater.
      */
     private static final long TERM_MARGIN = 100;
 
@@ -100,8 +100,8 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     }
 
     /**
-     * Appends an entry that lets a restored group publish its events immediately. Does nothing if the group does not
-     * use effects.
+     * Appends an entry that lets a restored group publish its events without waiting for an operator. Does nothing if
+     * the group uses no events, messages or timers.
      */
     public void release(RestoredLogSummary restored, EntryId last, long clusterId)
             throws IOException, StorageException {
@@ -112,8 +112,8 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     }
 
     /**
-     * Returns the entries that make a surviving replica the only member of its group, assuming that its whole log is
-     * treated as committed.
+     * Returns the log entries that make a surviving replica the only member of its group. The entries are to be
+     * appended to the replica's log. All existing entries of that log are treated as committed.
      */
     public static List<Entry> ofRecovery(long id, long term, LogStore log) throws StorageException {
         LogStore.Recovered found = log.recover(0);

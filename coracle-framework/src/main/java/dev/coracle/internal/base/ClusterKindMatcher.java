@@ -7,7 +7,10 @@ import dev.coracle.node.text.Phrase;
  * string form that {@code ClusterKind} has in files and messages.
  */
 public final class ClusterKindMatcher {
-    /** The empty kind, which older versions and operator tools use. It matches every kind. */
+    /**
+     * The value for an unspecified cluster kind, which matches every other kind. Older versions and operator tools send
+     * this value.
+     */
     public static final String NONE = "";
 
     public static final String STORE = "store";

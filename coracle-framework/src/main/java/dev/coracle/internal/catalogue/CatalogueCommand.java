@@ -185,7 +185,10 @@ public sealed interface CatalogueCommand {
         }
     }
 
-    /** Reports the membership changes that have been completed by groups that run on only some of the hosts. */
+    /**
+     * Records in the catalogue that groups have completed membership changes. Used only for groups that run on a subset
+     * of the hosts.
+     */
     record Settle(List<Report> reports) implements CatalogueCommand {
         private static final int TAG = 5;
 
@@ -248,8 +251,9 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Deletes a group or a shard set, provided that its {@linkplain CatalogueState#first first row} still has the given
-     * {@code id} and {@code created} flag.
+     * Deletes a group or a shard set. The command takes effect only if the
+     * {@linkplain CatalogueState#first first catalogue row} under that name still matches {@code id} and
+     * {@code created}. The flag {@code created} tells whether the group was created at run time.
      */
     record Delete(String name, long id, boolean created) implements CatalogueCommand {
         private static final int TAG = 8;
@@ -310,11 +314,11 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Atomically starts groups from restored logs or from surviving replicas, as the last step of a restore or
+     * Atomically starts groups from restored logs or from surviving replicas. This is the last step of a restore or
      * recovery.
      *
-     * @param declarations the declarations of those groups that do not exist yet
-     * @param applicationVersion the minimum application version that the groups' logs require
+     * @param declarations the declarations of any groups to start that are not in the catalogue yet
+     * @param applicationVersion the minimum application version that is needed to apply the groups' logs
      */
     record Found(List<GroupDeclaration> declarations, List<GroupRestorePlan> foundings, int applicationVersion)
             implements CatalogueCommand {

@@ -47,8 +47,9 @@ final class CatalogueTransition {
     }
 
     /**
-     * Applies the application's group declarations. Creates the groups in {@code missing}, and records that the groups
-     * in {@code adopted}, which were created at run time, are now declared.
+     * Updates the catalogue with the groups that the application declares on its host builder. Creates the groups in
+     * {@code missing}. The groups in {@code adopted} already exist because they were created at run time, and are only
+     * marked as declared.
      */
     CatalogueState declare(
             List<GroupDeclaration> missing,
@@ -75,8 +76,8 @@ final class CatalogueTransition {
     }
 
     /**
-     * Claims a name for a new group by removing it from the names of deleted groups that the application had declared.
-     * Returns true if the name was not among them.
+     * Removes a new group's name from the catalogue's list of deleted groups. That list covers only groups that the
+     * application had declared. Returns true if the name was not on the list.
      */
     private boolean takeName(GroupDeclaration declared) {
         boolean isNew = !deletions.declared().contains(declared.name());
@@ -97,7 +98,7 @@ final class CatalogueTransition {
         setShards(declared.name(), declared.shards());
         for (String name : declared.groupNames()) {
             long id = nextGroup++;
-            // Multiplying by a large odd constant spreads consecutive IDs over all bits.
+            // Multiply by a large odd constant, so that consecutive group IDs give very different cluster IDs.
             long clusterId = (seed + id) * 0x9e37_79b9_7f4a_7c15L;
             while (!clusterIds.add(clusterId)) {
                 clusterId++;

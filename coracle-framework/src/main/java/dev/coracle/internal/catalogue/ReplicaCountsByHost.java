@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Per-host counts of the replicas and leaders in the catalogue. Immutable.
+ * Counts how many replicas and leaders the catalogue assigns to each host. Immutable.
  *
- * @param replicas the number of replicas on each host, including those that are leaving
- * @param staying the number of replicas that are not leaving, by host and group type
+ * @param replicas the number of replicas on each host, including those that are being removed
+ * @param staying the number of replicas that are not being removed, by host and group type
  * @param leaders the number of groups that each host should lead
- * @param assigned the number of groups that run on only some of the hosts
+ * @param assigned the number of groups that run on a subset of the hosts
  */
 public record ReplicaCountsByHost(
         Map<Long, Integer> replicas, Map<Share, Integer> staying, Map<Long, Integer> leaders, int assigned) {

@@ -137,8 +137,9 @@ public record DirectoryTree(Disk disk, Path root) {
     }
 
     /**
-     * Breaks a possible hard link by replacing a file with a copy of itself. The file is deleted before the rename,
-     * because Windows cannot replace a file that is open, even under another name.
+     * Replaces a file with a copy of itself, so that it no longer shares its data with any hard link. The original is
+     * deleted before the copy is renamed, because Windows cannot rename over a file that is open through any of its
+     * links.
      */
     void separate(String name) throws IOException {
         Path copy = copyBeside(name, this, false);

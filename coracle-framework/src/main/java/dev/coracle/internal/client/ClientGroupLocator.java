@@ -131,8 +131,8 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
 
     @Override
     public GroupLocationResolver.Lookup beginLookup() {
-        // Record the requests that are waiting now, because a failed lookup may fail only these. For requests that
-        // arrive later, the lookup's result may already be out of date.
+        // Remember which requests are waiting before the lookup starts. If the lookup fails, only these requests may be
+        // failed. The failure may already be out of date for a request that arrives later.
         List<RetryingRequest<?>> waiting = parked.list();
         return new GroupLocationResolver.Lookup() {
             @Override
@@ -144,7 +144,7 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
                 } else if (earliest != null
                         && earliest.rootId == rootId
                         && earliest.row.id() != location.row().id()) {
-                    // Ignore the stale response: that host still lists an older group with the same name.
+                    // Ignore this stale location. The responding host still lists an older group with the same name.
                     return;
                 }
                 String conflict = expected.conflict(location);

@@ -130,7 +130,7 @@ public final class GroupRouteCache {
     /**
      * Creates an empty cache.
      *
-     * @param root the client's core, which has the route to the hosts' root group
+     * @param root the client's shared request state, which includes the route to the hosts' root group
      */
     public GroupRouteCache(
             ClientRequestContext root,
@@ -151,8 +151,8 @@ public final class GroupRouteCache {
     }
 
     /**
-     * Returns the request tracker for an operator's requests to a group. An operator sends no commands, and so needs no
-     * group type.
+     * Returns the tracker through which administrative requests are sent to a group. Such requests contain no
+     * application commands, so the caller need not supply the group's type.
      */
     PendingRequestTracker forOperator(CatalogueGroupRecord row) {
         ExpectedGroupDescriptor any =
@@ -266,8 +266,9 @@ public final class GroupRouteCache {
 
     /** Closes the route to the root group, and fails the pending requests of all groups. */
     public void close() {
-        // Collect the routes before closing the root group's route. That route's timer may hold the only strong
-        // reference to an evicted route that still has pending requests.
+        // Take strong references to all routes first. An evicted route with pending requests may be strongly reachable
+        // only through the timer of the root group's route. Once that route is closed, the evicted route could be
+        // garbage-collected with its requests still pending.
         List<RemoteRequestRouter> earlier = routes();
         root.close();
         timer.close();

@@ -19,11 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of asking each host for its local copy of the catalogue of groups. Unlike a normal read, this works
- * without a quorum.
+ * The result of asking each host for its local copy of the catalogue of groups. Unlike a normal read of the catalogue,
+ * this works without a quorum.
  *
- * @param latest the most recent copy. Null if no host returned a copy, or if the copy is useless because no group can
- *     run without a majority of the hosts
+ * @param latest the most recent copy, or null if no host returned one. It is also null if none of the groups can run
+ *     without a majority of the hosts, because the copy is then of no use
  * @param majorityRuns whether enough hosts responded to elect a leader
  */
 record HostCatalogueCopies(@Nullable CatalogueState latest, boolean majorityRuns) {
@@ -37,7 +37,10 @@ record HostCatalogueCopies(@Nullable CatalogueState latest, boolean majorityRuns
         }
     }
 
-    /** Asks the hosts at the given addresses concurrently, and blocks until each has responded or timed out. */
+    /**
+     * Concurrently asks the hosts at the given addresses for their copies of the catalogue. Blocks until each host has
+     * responded or timed out.
+     */
     static HostCatalogueCopies ask(MemberAdminClient calls, MembersReply found, Map<Long, String> addresses)
             throws IOException {
         Duration limit = Collections.min(List.of(MAX_WAIT, calls.timeout().dividedBy(2)));

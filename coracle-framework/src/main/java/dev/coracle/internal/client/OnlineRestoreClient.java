@@ -185,8 +185,9 @@ public final class OnlineRestoreClient {
         } catch (EOFException e) {
             throw e;
         } catch (IOException e) {
-            // Ignore corrupt data in the skipped groups, because the restored groups have passed their own checksums.
-            // Also ignore a failure to renew the uploads, because the next renewal tries again.
+            // Ignore the two possible causes. Corrupt data in a skipped group does not matter, because the restored
+            // groups have their own checksums. A failed request to keep the uploaded data from expiring is repeated
+            // later.
         }
     }
 

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 record StoreLeaderLocator(ClientClusterBinding cluster, LeaderLocator members, LeaderLocator group)
         implements LeaderLocator {
-    /** The store's group on hosts. Its name, type and kind are all the same string. */
+    /**
+     * Describes the Raft group that runs the store in a cluster of multi-group hosts. The group's name, type and
+     * cluster kind are all {@code "store"}.
+     */
     static final ExpectedGroupDescriptor GROUP = new ExpectedGroupDescriptor(
             ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, "", 0);
 
@@ -24,8 +27,8 @@ record StoreLeaderLocator(ClientClusterBinding cluster, LeaderLocator members, L
     public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
         if (!isHosted()) {
             RequestDestination leader = members.locate(attempt, nowNanos);
-            // Check again whether the store runs on hosts, because the search that found this leader may have just
-            // revealed that.
+            // Call isHosted() again, because the client may have learned only during the search above that the cluster
+            // consists of hosts.
             if (leader == null || !isHosted()) {
                 return leader;
             }

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 /** Replicates a command that has an idempotency key. */
 public final class IdempotentProposeTask<R extends @Nullable Object> extends CommandTask<R> {
     /**
-     * Creates the task for an encoded command.
+     * Creates a task that proposes an encoded command.
      *
-     * @param data an encoded {@code EffectLogEntry.Keyed}, whose expiry time is set by the leader
+     * @param data the command and its idempotency key, encoded as an {@code EffectLogEntry.Keyed}. The leader fills in
+     *     the key's expiry time
      */
     public IdempotentProposeTask(byte[] data, CommandAppendPreconditions needed, Codec<R> results) {
         super(data, needed, results);
@@ -26,7 +27,7 @@ public final class IdempotentProposeTask<R extends @Nullable Object> extends Com
 
     @Override
     public boolean isIdempotent() {
-        return true; // The idempotency key deduplicates retries.
+        return true; // Retrying is safe, because duplicates have the same idempotency key.
     }
 
     @Override

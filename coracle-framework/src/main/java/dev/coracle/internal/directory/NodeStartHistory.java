@@ -36,9 +36,9 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     private static final int MAX_UNKNOWN = 8;
 
     /**
-     * The maximum number of starts by which an ID may precede the oldest recorded start and still be regarded as
-     * evicted from this history, rather than foreign to it. The limit is small relative to the counter's range, because
-     * older versions generate entirely random IDs, which should rarely fall within it.
+     * How far a start ID's counter may be below that of the oldest ID in the history, for the start to count as evicted
+     * from the history. An ID that is further below is assumed to come from a different history. The limit is small
+     * compared with the counter's range, so that the entirely random IDs of older versions rarely count as evicted.
      */
     private static final int MAX_EVICTED_AGE = 1 << 20;
 
@@ -48,7 +48,10 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     private static final int CHECKSUM_BYTES = Integer.BYTES;
     private static final NodeStartHistory EMPTY = new NodeStartHistory(0, 0, List.of());
 
-    /** Reads a directory's history; empty if the file is missing or has no intact slot. */
+    /**
+     * Reads the start history from a data directory. Returns an empty history if the file is missing, or if all copies
+     * of the history in the file are corrupt.
+     */
     static NodeStartHistory read(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(NAME);
         if (!disk.exists(path)) {
@@ -122,15 +125,16 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
         int known = admitted;
         if (updated.size() > MAX_STARTS) {
             boolean manyUnknown = updated.size() - known > MAX_UNKNOWN;
-            // Do not evict the oldest of the unconfirmed starts, because another member may have seen one of them just
-            // before this node crashed.
+            // If many starts are not known to have been seen by another member, evict one from the middle of those.
+            // Keep the oldest of them, because another member may have seen one just before this node crashed. If there
+            // are only a few, evict the oldest start of all.
             updated.remove(manyUnknown ? known + MAX_UNKNOWN / 2 : 0);
             known -= manyUnknown ? 0 : 1;
         }
         return new NodeStartHistory(generation + 1, known, List.copyOf(updated));
     }
 
-    /** Returns a copy that records that another member has accepted the latest start. */
+    /** Returns a copy of this history in which the node's latest start is marked as accepted by another member. */
     NodeStartHistory withAdmitted() {
         return new NodeStartHistory(generation + 1, ids.size(), ids);
     }

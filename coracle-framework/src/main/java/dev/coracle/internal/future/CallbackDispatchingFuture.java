@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * futures are overridden to inherit the second future's dependency too.
  */
 abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends CompletableFuture<T> {
-    /** The {@link #need} of a future that is known from the start to depend on the applier thread. */
+    /**
+     * An already completed value for the {@link #need} field. It marks a future that is known to depend on the applier
+     * thread from the time of its creation.
+     */
     static final CompletableFuture<Boolean> NEEDS_APPLIER = completedFuture(true);
 
     final CallbackDispatcher dispatcher;
@@ -155,8 +158,9 @@ abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends Com
     }
 
     /**
-     * Returns a new future that signals a dependency on the applier thread. It completes when {@link #need} completes,
-     * and the caller can also complete it without affecting this future.
+     * Returns the value for the {@link #need} field of a stage that is derived from this future. The result completes
+     * when this future's {@code need} does. The caller may also complete the result itself, which does not affect this
+     * future.
      */
     private CompletableFuture<Boolean> extensibleNeed() {
         if (need == null || isDone()) {

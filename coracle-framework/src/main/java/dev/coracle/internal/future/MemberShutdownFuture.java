@@ -24,8 +24,8 @@ public final class MemberShutdownFuture extends RequestPromise<StopReason> {
 
     @Override
     void settleAsync() {
-        // Do nothing: the thread that stops the member runs the callbacks, and keeps the process alive until they
-        // finish.
+        // Do nothing. The thread that stops the member runs this future's callbacks itself, which keeps the process
+        // alive until they have finished.
     }
 
     @Override
@@ -41,8 +41,8 @@ public final class MemberShutdownFuture extends RequestPromise<StopReason> {
     }
 
     /**
-     * Throws if called inside {@code apply} before the member has stopped, where a wait without a timeout would block
-     * the member forever.
+     * Throws if this future is not done and the caller is inside the state machine's {@code apply} method. Waiting
+     * there for the member to stop would block the member forever.
      */
     private void refuseEndlessWait() {
         if (!isDone()) {

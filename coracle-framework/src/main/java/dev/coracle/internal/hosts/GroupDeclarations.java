@@ -80,8 +80,9 @@ public record GroupDeclarations(List<Declared> all, List<GroupTypeSettings<?, ?,
     }
 
     /**
-     * Returns the type with which this host runs a group: the declared type, or else the registered type with the name
-     * of {@code given}, or else {@code given} itself.
+     * Returns the type with which this host runs a group. If the host declares the group, that is the declared type.
+     * Otherwise it is the registered type that has the same name as {@code given}. If there is no such type either, it
+     * is {@code given} itself.
      */
     public GroupTypeSettings<?, ?, ?> typeOf(String group, GroupTypeSettings<?, ?, ?> given) {
         Declared declared = named(GroupNames.setOf(group));

@@ -80,7 +80,10 @@ final class HostCallDispatcher implements CallHandler {
         });
     }
 
-    /** Returns a reply like that of {@link #answering}, for a request that has no result. */
+    /**
+     * Returns a reply callback for a request that has no result. It sends an empty response on success, and reports a
+     * failure as {@link #answering} does.
+     */
     static Reply<VoidResult> confirming(Responder responder) {
         return answering(responder, done -> new byte[0]);
     }

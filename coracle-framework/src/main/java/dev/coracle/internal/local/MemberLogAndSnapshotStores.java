@@ -38,7 +38,7 @@ public record MemberLogAndSnapshotStores(
         LogStore open() throws StorageException;
     }
 
-    /** The group number that the node passes to its stores. */
+    /** The Raft group ID that the node passes to its log store and snapshot store. It is the same for every node. */
     public static final long GROUP = 0;
 
     /** Returns the stores for a state machine that keeps its state on the heap. */
@@ -75,7 +75,8 @@ public record MemberLogAndSnapshotStores(
     }
 
     /**
-     * Deletes the snapshots whose member table lists the given member and incarnation, together with their checkpoints.
+     * Deletes every snapshot whose member table lists the given member ID with the given incarnation (data directory
+     * ID). The checkpoints of those snapshots are deleted too.
      */
     public void deleteSnapshotsNaming(long member, long incarnation) throws StorageException {
         for (EntryId id : snapshots.list(GROUP)) {

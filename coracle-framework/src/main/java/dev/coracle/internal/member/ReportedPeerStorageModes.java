@@ -16,8 +16,8 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * Provides a disk-based state machine with information about the other members, based on their reported versions and
- * status. The status collector is passed as a supplier because it is created later.
+ * Tells a disk-based state machine whether the other members keep their state on disk or on the heap, and whether they
+ * are healthy. The answers come from the versions and status that those members report.
  */
 final class ReportedPeerStorageModes implements PeerStorageModes {
     /**
@@ -48,8 +48,8 @@ final class ReportedPeerStorageModes implements PeerStorageModes {
     }
 
     /**
-     * {@inheritDoc} The wait continues only while there is a leader, because a leader shows that a majority is running
-     * and can respond.
+     * {@inheritDoc} This implementation waits for the voters' version reports only while there is a leader. Without a
+     * leader, a majority may not be running, and the reports might never arrive.
      */
     @Override
     public boolean awaitsMajority() {
@@ -85,8 +85,8 @@ final class ReportedPeerStorageModes implements PeerStorageModes {
     }
 
     /**
-     * Returns whether the other voters form a healthy majority: they follow a leader other than this member, are ready,
-     * and report no warnings.
+     * Returns whether the healthy voters other than this member form a majority. A voter is healthy if it is ready,
+     * reports no warnings, and knows the same leader as this member. Returns false if this member is the leader.
      */
     private boolean hasMajorityWithoutThis(List<MemberReport> all) {
         RaftNode running = node.get();

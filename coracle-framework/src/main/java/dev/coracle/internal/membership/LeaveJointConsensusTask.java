@@ -10,8 +10,8 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeV2;
 
 /**
- * Leaves a joint configuration. This task needs no {@link NewVoterQuorumCheck}, because its entry can be committed only if a
- * majority of the new voters is available.
+ * Makes the leader leave a joint configuration. This task does not run a {@link NewVoterQuorumCheck} to see whether the
+ * new voters are available. Its log entry cannot be committed without a majority of them anyway.
  */
 public record LeaveJointConsensusTask() implements VoidLeaderTask {
     @Override

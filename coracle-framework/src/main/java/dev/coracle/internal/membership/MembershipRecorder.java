@@ -72,8 +72,8 @@ public final class MembershipRecorder {
     private void persist(RootMembershipProtocol protocol) {
         long id = node.id();
         persisting.set(false);
-        // Check whether the replay has finished before reading the member table, so that a result of true guarantees
-        // that the table reflects the whole log.
+        // Call hasReplayed() before reading the member table. If it returns true, the table is then certain to reflect
+        // the whole log.
         boolean replayed = node.hasReplayed();
         MemberTable table = replica.membership().table();
         try {
@@ -103,8 +103,9 @@ public final class MembershipRecorder {
             }
             waitsForRoom = false;
         } catch (StorageException e) {
-            // Tolerate a full disk only in a native cluster. In a raftify cluster the write is essential, because the
-            // file holds data that snapshots lack, such as the IDs of removed members.
+            // If the disk is full, a cluster that uses Coracle's native protocol can write the cluster file later. A
+            // raftify cluster cannot, because only that file holds data such as the IDs of removed members, which its
+            // snapshots lack.
             if (directory.isFull() && directory.member().dialect() == Dialect.NATIVE) {
                 retryLater(protocol, e);
             } else {

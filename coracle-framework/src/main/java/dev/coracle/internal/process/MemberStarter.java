@@ -100,8 +100,9 @@ final class MemberStarter {
     }
 
     /**
-     * Starts an initial member once a majority of the other initial members have confirmed its ID. Blocks only until
-     * each of those members has been called once, and then continues in the background.
+     * Starts this initial member's Raft node once a majority of the other initial members have confirmed this member's
+     * ID. This method blocks only until each of them has been asked once. If confirmations are still missing then, the
+     * start continues in the background.
      */
     private void runConfirmed(ClusterIdentityFile file) throws StartException, StorageException {
         InitialMemberIdCheck check = InitialMemberIdCheck.begin(caller, worker, timing.clock(), file);
@@ -157,11 +158,12 @@ final class MemberStarter {
     }
 
     /**
-     * Asks the cluster to add this member, and waits until the change is applied locally. With the {@code founders}
-     * setting, the request is retried indefinitely.
+     * Asks the cluster to add this member, and waits until this member has applied that membership change. If the
+     * {@code founders} setting is used, the request is retried indefinitely.
      *
-     * <p>Each attempt waits with {@code anyOf}, which removes its callbacks when it completes. Otherwise the retries
-     * would leak callbacks on long-lived futures.
+     * <p>Each attempt waits through {@code CompletableFuture.anyOf}, which removes its callbacks from the awaited
+     * futures when it completes. Attaching callbacks directly would leak one per retry, because those futures are
+     * long-lived.
      */
     private void join(MemberConfiguration<?, ?, ?> settings, long firstDeadlineNanos)
             throws StartException, StorageException {
@@ -211,12 +213,14 @@ final class MemberStarter {
 
     private void requestAdmission(List<String> seedAddresses, long deadlineNanos)
             throws StartException, StorageException {
-        // Include the configured addresses: all known members may have moved since the join began.
+        // Also try the configured seed addresses, because all known members may have changed their addresses since the
+        // join began.
         List<String> addresses = Stream.concat(members.otherAddresses().stream(), seedAddresses.stream())
                 .distinct()
                 .toList();
         CompletableFuture<VoidResult> accepted = protocol.join(directory.member(), addresses, deadlineNanos);
-        // Also watch the local log, which may show the change even if the response was lost.
+        // Also stop waiting if this member applies its own addition from the log, because the response to the join
+        // request may be lost.
         CompletableFuture<Object> first = CompletableFuture.anyOf(accepted, membershipApplied, lifecycle.stopped());
         var unused = first.thenAccept(outcome -> {
             if (outcome instanceof StopReason reason) {

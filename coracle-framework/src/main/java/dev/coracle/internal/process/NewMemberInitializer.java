@@ -133,13 +133,14 @@ final class NewMemberInitializer {
             return join(reachable, incarnation, deadlineNanos);
         }
         long id = settings.id == 0 ? 1 : settings.id;
-        // If the system picks the port, the real address is written with the first log entry.
+        // If the configured port is 0, this address is provisional. The address with the real port is written with the
+        // first log entry.
         Member only = Member.voter(id, settings.raftAddress);
         long clusterId = newClusterId(dialect, List.of(only));
         ClusterIdentityFile founded =
                 file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
-        // Require checkpoints from the start, so that no member with an on-heap state machine joins before the log
-        // requires them.
+        // With a disk-based state machine, require checkpoint support in the cluster file already. Otherwise a member
+        // with an in-memory state machine could join before that requirement is in the log.
         return settings.isOnDisk() ? founded.withFloor(CompatibilityVersion.CHECKPOINTS) : founded;
     }
 
@@ -243,9 +244,9 @@ final class NewMemberInitializer {
     }
 
     /**
-     * Derives a cluster ID from a hash of the cluster name and the members, so that members started with different
-     * lists never form one cluster. A raft-rs cluster uses only the name, because a joining node is not told the ID and
-     * must compute it.
+     * Derives a cluster ID from a hash of the cluster name and the given members. Nodes that were started with
+     * different member lists thus never form one cluster. For a raft-rs cluster the list is empty, because a joining
+     * node must be able to compute the ID from the name alone.
      */
     private long clusterIdOf(List<Member> members) {
         StringBuilder text = new StringBuilder(settings.clusterName).append('\n');

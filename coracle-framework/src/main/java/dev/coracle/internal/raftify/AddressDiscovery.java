@@ -18,7 +18,10 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Learns member addresses that are missing from a raft-rs log, from other members or from an operator. */
+/**
+ * Finds out the member addresses that a raft-rs log does not contain. It gets them from other members or from an
+ * operator.
+ */
 public final class AddressDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 

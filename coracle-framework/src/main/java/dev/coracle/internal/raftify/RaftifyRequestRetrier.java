@@ -35,7 +35,7 @@ final class RaftifyRequestRetrier {
         CompletableFuture<A> send(RaftServiceClient client, Duration timeout);
     }
 
-    /** Checks a response. */
+    /** Decides whether a response means success, a retryable error or a final rejection. */
     interface Validator<A> {
         /** Returns the retryable error in a response, or null on success. */
         @Nullable

@@ -98,7 +98,7 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
 
     @Override
     public void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply) {
-        // raftify's request has no cluster name, so this cluster's is assumed.
+        // A raftify request contains no cluster name, so assume that it is meant for this cluster.
         LeaderTask<JoinTicket> task = new ReserveIdTask(settings.clusterName, args.raftAddr(), 0);
         sendToLeader(
                 task,
@@ -180,7 +180,8 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
         }
         CommandAppendPreconditions needed;
         try {
-            // A command that members cannot apply must not enter the log.
+            // Decode and validate the command before proposing it, so that a command that the members cannot apply
+            // never enters the log.
             needed = ApplicationCodeGuard.check(command, settings.commands, settings::checkCommand);
         } catch (CommandRefusedException e) {
             answer.accept("msg: the command was refused: " + e.getMessage());

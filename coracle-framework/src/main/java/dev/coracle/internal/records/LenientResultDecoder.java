@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class LenientResultDecoder {
     private LenientResultDecoder() {}
 
-    /** A codec that delegates to another codec. */
+    /** Implemented by a codec that wraps another codec, so that the decoder can get at the wrapped one. */
     public interface Delegating {
         Codec<?> current();
     }
@@ -34,8 +34,8 @@ public final class LenientResultDecoder {
     /**
      * Decodes a result that may have been written by a newer version of the application.
      *
-     * @param written the {@link #shapeOf schema} of the writer's codec, which is used to drop the record components
-     *     that the reader does not know, or null to decode the bytes as they are
+     * @param written the {@link #shapeOf schema} of the codec that encoded the result. It is used to drop the record
+     *     components that {@code codec} does not know. If it is null, the bytes are decoded unchanged
      */
     public static <R extends @Nullable Object> R decode(Codec<R> codec, byte[] bytes, @Nullable CodecSchema written) {
         return decode(codec, written == null ? bytes : UnknownResultFieldStripper.trim(bytes, written, shapeOf(codec)));
@@ -47,7 +47,10 @@ public final class LenientResultDecoder {
                 .build();
     }
 
-    /** Returns whether a result that failed to decode could be decoded with the writer's schema. */
+    /**
+     * Returns whether decoding a result failed because a record had unknown components. In that case, decoding can be
+     * retried with the schema of the codec that encoded the result.
+     */
     public static boolean needsShape(Throwable failure) {
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth <= 2 * ValueWriter.MAX_DEPTH; depth++) {

@@ -14,8 +14,8 @@ public final class RequestDeadlineWatchdog {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The check interval for requests with a distant deadline. It is long because few requests reach their deadline,
-     * and a busy host has many routes to check.
+     * The interval between checks while the watched requests are far from their deadlines. The interval is long to keep
+     * the checks cheap: few requests ever reach their deadline, and a busy host runs many watchdogs.
      */
     private static final long LONG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -95,12 +95,16 @@ public final class RequestDeadlineWatchdog {
         return running.remove(request);
     }
 
-    /** Fails the requests whose deadline has passed, or all requests if the route has stopped. */
+    /**
+     * Fails the watched requests whose deadline has passed. If the request router has stopped, fails all watched
+     * requests.
+     */
     public void check() {
         List<Request> overdue;
         boolean reschedule;
         synchronized (this) {
-            // Clear the flag first, in case a step below throws an OutOfMemoryError.
+            // Clear this flag first, so that a new check can still be scheduled if the code below throws an
+            // OutOfMemoryError.
             scheduled = false;
             overdue = running.stream()
                     .filter(request -> route.hasStopped() || route.nanoTime() - request.deadlineNanos() >= 0)

@@ -14,8 +14,8 @@ public interface ThirdPartyLeaderForwarder {
     }
 
     /**
-     * Returns whether a call failed because the node at the address runs another Raft implementation. If so, the
-     * address is remembered for later requests.
+     * Returns whether {@code error} shows that the node at {@code address} runs a Raft implementation other than
+     * Coracle. If it does, this method also remembers that fact for later requests to the address.
      */
     default boolean recognize(Throwable error, String address) {
         return false;

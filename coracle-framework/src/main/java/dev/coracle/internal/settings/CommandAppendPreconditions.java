@@ -11,7 +11,7 @@ public record CommandAppendPreconditions(CompatibilityVersion version, boolean r
     public static final CommandAppendPreconditions USUAL =
             new CommandAppendPreconditions(CompatibilityVersion.NONE, true);
 
-    /** Returns the requirements with the given values. Avoids an allocation in the common case. */
+    /** Returns preconditions with the given values. For the most common values, it returns a shared instance. */
     public static CommandAppendPreconditions of(CompatibilityVersion version, boolean room) {
         return room && version.isNone() ? USUAL : new CommandAppendPreconditions(version, room);
     }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MemberTable(
         SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, CompatibilityVersion required) {
-    /** The table before the first entry. */
+    /** The empty member table, which applies before any log entry has been applied. */
     public static final MemberTable EMPTY = new MemberTable(MemberIds.byId(), ids(), 1, CompatibilityVersion.NONE);
 
     /**
@@ -45,7 +45,10 @@ public record MemberTable(
     public record Details(String address, long incarnation) {
         public static final Details NOTHING = new Details("", 0);
 
-        /** Merges in an update. An empty address is ignored, and a known incarnation is never replaced. */
+        /**
+         * Returns a copy with the given address and incarnation (data directory ID). The old address is kept if the new
+         * one is empty. The old incarnation is kept unless it is 0.
+         */
         Details updated(String newAddress, long newIncarnation) {
             return new Details(
                     newAddress.isEmpty() ? address : newAddress, incarnation == 0 ? newIncarnation : incarnation);

@@ -40,7 +40,10 @@ public final class ReplicaSizeTracker {
         this.fileBytes = fileBytes;
     }
 
-    /** Sets the listener. Must be called before the applier starts. */
+    /**
+     * Sets the listener that is notified before the replica grows or changes its configuration. Must be called before
+     * the applier thread starts.
+     */
     public void setListener(Listener value) {
         listener = value;
     }

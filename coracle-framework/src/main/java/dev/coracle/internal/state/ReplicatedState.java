@@ -126,9 +126,10 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     /**
      * Creates the replicated state of one member.
      *
-     * @param stateText formats the state machine's state; null if the state must not be logged
-     * @param olderMembers whether to keep snapshots readable by versions without client sessions, as long as that is
-     *     possible
+     * @param stateText supplies the state machine's state as text for log output, or null if the state must not be
+     *     logged
+     * @param olderMembers whether some members may run a version that has no client sessions. If so, snapshots are
+     *     written in a format that such a version can read, for as long as that is possible
      */
     public ReplicatedState(
             StateMachine<C, R> machine,
@@ -403,7 +404,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     private void refuseIfSkipped(EntryInfo entry) {
         if (skips.take(entry.index(), membership.configuration())) {
             lastSkippedIndex = entry.index();
-            // A session records the refusal, so retries of the command do not reach the state machine either.
+            // If the command has a client session, the session stores this refusal as the command's result. Retries of
+            // the command are then refused too, and never reach the state machine.
             throw new CommandRefusedException("an operator has skipped the command, at entry " + entry.index());
         }
     }

@@ -47,7 +47,8 @@ public final class SnapshotExceptionGuard {
             throw e;
         } catch (Throwable thrown) {
             if (state instanceof StateMachineSnapshotter.PinnedFiles) {
-                // Rethrow: writing a checkpoint runs no application code, so this is an internal error.
+                // Writing a checkpoint runs no application code, so the throwable comes from Coracle itself. Rethrow it
+                // instead of blaming the application.
                 throw thrown;
             }
             throw failed(thrown);

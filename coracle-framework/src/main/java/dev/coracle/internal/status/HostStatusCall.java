@@ -23,8 +23,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends the {@code CallKind.HOST_STATUS} call, and encodes and decodes its response. Later versions may append fields
- * to each group and after the list of assigned groups. Older versions omit that list if it is empty.
+ * Sends the {@code CallKind.HOST_STATUS} RPC, and encodes and decodes its response.
+ *
+ * <p>The response ends with a list of the groups that run on a subset of the hosts. Older versions omit this list if it
+ * is empty. Later versions may add fields after the list, and at the end of each group's status.
  */
 public final class HostStatusCall {
     /** The states, indexed by their numbers on the wire. Only append to this list. */
@@ -144,7 +146,7 @@ public final class HostStatusCall {
         List<Long> voters = in.ids("voters");
         int tolerated = in.int32("toleratedFailures");
         Optional<String> problem = Optional.of(in.text("problem")).filter(text -> !text.isEmpty());
-        // The responses of older versions end here.
+        // Older versions do not send the remaining fields.
         boolean newer = in.hasMore();
         List<String> warnings = new ArrayList<>();
         for (int i = newer ? in.count("warnings", Integer.BYTES) : 0; i > 0; i--) {

@@ -91,7 +91,7 @@ public final class SafeStopEvaluator {
                 groups.computeIfAbsent(group.name(), name -> MemberIds.byId());
             }
             for (ReplicaReport replica : host.replicas()) {
-                // Skip groups without a cluster ID, which the host has only declared.
+                // Skip groups without a cluster ID. The host has declared them, but they have not been created yet.
                 if (replica.status().clusterId() != 0) {
                     groups.computeIfAbsent(replica.status().name(), name -> MemberIds.byId())
                             .put(host.id(), replica);

@@ -89,8 +89,8 @@ public final class CredentialFiles {
     }
 
     /**
-     * Updates the credentials if a file has changed. Authorities and keys are loaded independently, so an invalid key
-     * does not delay the removal of an authority.
+     * Reloads the credentials if one of their files has changed. The trusted certificate authorities and this node's
+     * key are loaded independently. An authority can therefore be removed even while the key file is invalid.
      */
     public synchronized void reload(ReloadableCredentials credentials) {
         List<String> current = stamps();

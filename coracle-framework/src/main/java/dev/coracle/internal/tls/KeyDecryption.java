@@ -21,7 +21,7 @@ import javax.crypto.spec.SecretKeySpec;
 
 /** Decrypts password-protected private keys. */
 final class KeyDecryption {
-    // Object identifiers of RFC 8018, as their DER contents.
+    // The object identifiers from RFC 8018, as hexadecimal DER encodings without the tag and length.
     private static final String PBES2 = "2a864886f70d01050d";
     private static final String PBKDF2 = "2a864886f70d01050c";
     private static final Map<String, String> DIGESTS = Map.of(

@@ -43,14 +43,16 @@ final class JvmHeapUsageReader {
             HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
             return usableBytes(option -> vm.getVMOption(option).getValue());
         } catch (LinkageError | InternalError | RuntimeException e) {
-            // The module jdk.management is missing, or this is not HotSpot.
+            // Fall back to the maximum heap size, because the jdk.management module is missing or the JVM is not
+            // HotSpot.
             return HEAP.maxBytes();
         }
     }
 
     /**
-     * Returns the heap that long-lived objects can use. While a state grows, the parallel collector enlarges each of
-     * its two survivor spaces to a third of the young generation, so those are subtracted.
+     * Returns the number of heap bytes that long-lived objects can use. For the parallel collector, this excludes the
+     * two survivor spaces. As the live data grows, that collector enlarges each of them to a third of the young
+     * generation.
      */
     static long usableBytes(UnaryOperator<String> options) {
         return Boolean.parseBoolean(options.apply("UseParallelGC"))
@@ -73,7 +75,7 @@ final class JvmHeapUsageReader {
             }
             return bytes;
         } catch (LinkageError | InternalError | RuntimeException e) {
-            // The module java.management is missing.
+            // The usage cannot be measured, because the java.management module is missing.
             return 0;
         }
     }
@@ -98,7 +100,7 @@ final class JvmHeapUsageReader {
                 MBeanServer server = ManagementFactory.getPlatformMBeanServer();
                 ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");
                 if (concurrent) {
-                    // A class histogram begins with a full collection.
+                    // Request a class histogram only for its side effect: the JVM runs a full collection first.
                     String[] signature = {String[].class.getName()};
                     server.invoke(commands, "gcClassHistogram", new Object[] {new String[0]}, signature);
                 } else {
@@ -107,7 +109,7 @@ final class JvmHeapUsageReader {
                 return;
             }
         } catch (Exception | LinkageError | InternalError e) {
-            // The module jdk.management is missing, or this is not HotSpot.
+            // Fall back to System.gc(), because the jdk.management module is missing or the JVM is not HotSpot.
         }
         System.gc();
     }

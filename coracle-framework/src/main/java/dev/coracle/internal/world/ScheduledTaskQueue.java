@@ -62,8 +62,8 @@ final class ScheduledTaskQueue {
     }
 
     /**
-     * Removes and returns the first task if it is due, and otherwise returns null. A closed queue with no due task
-     * drops the rest.
+     * Removes and returns the first task if it is due, and otherwise returns null. If the queue is closed and no task
+     * is due, all remaining tasks are discarded.
      */
     @Nullable
     Runnable takeDue() {
@@ -76,7 +76,7 @@ final class ScheduledTaskQueue {
         }
         tasks.remove();
         if (first.periodNanos > 0 && !closed) {
-            // This allocates nothing, since the task has just left the queue.
+            // Re-adding the periodic task allocates no memory, because removing it has just freed a slot in the queue.
             enqueue(first, first.periodNanos);
         }
         return first.action;

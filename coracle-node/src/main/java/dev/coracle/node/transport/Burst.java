@@ -75,23 +75,23 @@ public final class Burst {
      */
     private static volatile boolean busy;
 
-    // The deferred flushes of this batch that have not run yet. Guarded by this object's monitor. If the timer monitors
-    // this batch, the batch is in WAITING exactly while this set is not empty.
+    // The flushes that have been deferred and have not run yet. Guarded by this. If "watched" is true, this instance is
+    // in WAITING exactly while this set is not empty.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
-    /** The number of timer ticks since the oldest waiting flush was deferred. */
+    /** How many times the timer for overdue flushes has fired since the oldest flush in {@code deferred} was added. */
     private int ticks;
 
     /**
-     * The most recently deferred flush, or null once it has started to run. Deferring the same flush again is the
-     * common case, and can then skip the lock. That is safe because the caller has published its item before it reads
-     * this field, so the pending flush will deliver that item too.
+     * The most recently deferred flush, or null once that flush has started to run. A caller that defers the same flush
+     * again sees it here, and can return without locking. This is safe because the caller queues its request or reply
+     * before it reads this field, so the pending flush will deliver that too.
      */
     private volatile @Nullable Flush latest;
 
     /**
-     * Whether the batch has handled all its items, and is now running its deferred flushes. Accessed only by the
-     * batch's thread.
+     * Whether the work passed to {@link #run} has finished, so that only the deferred flushes remain to be run.
+     * Accessed only by the thread that called {@code run}.
      */
     private boolean ending;
 
@@ -131,8 +131,8 @@ public final class Burst {
     }
 
     /**
-     * Runs a batch like {@link #run}, but without the timer that runs overdue flushes, which saves that timer's
-     * wake-ups. Use this only for short work that runs no application code.
+     * Runs {@code work} like {@link #run}, but no timer runs the deferred flushes if the work takes long. This saves
+     * waking the timer thread. Use this method only for short work that calls no application code.
      */
     public static void runUnwatched(int items, Runnable work) {
         run(items, work, false);
@@ -159,8 +159,8 @@ public final class Burst {
     }
 
     /**
-     * Runs {@code work} with deferring disabled. A simulation uses this, because the timer's real thread must not
-     * interfere with it.
+     * Runs {@code work} without deferring any flushes. Simulations use this method, because deferred flushes may be run
+     * by a real timer thread, which would interfere with the simulation.
      */
     public static void runUnbatched(Runnable work) {
         Burst outer = CURRENT.get();
@@ -209,7 +209,10 @@ public final class Burst {
         }
     }
 
-    /** Adds a deferred flush, and returns true if the timer must begin to watch this batch. */
+    /**
+     * Adds a flush to the deferred set. Returns true if the set was empty and this instance uses the timer for overdue
+     * flushes. The caller must then make sure that the timer is running.
+     */
     private synchronized boolean add(Flush flush) {
         boolean first = watched && deferred.isEmpty();
         deferred.add(flush);

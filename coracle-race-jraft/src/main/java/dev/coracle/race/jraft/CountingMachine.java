@@ -5,7 +5,10 @@ import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 
-/** A state machine that counts its commands and answers those that were proposed here. */
+/**
+ * A JRaft state machine that only counts its commands. If a command was proposed on this node, it also reports success
+ * to the proposer.
+ */
 final class CountingMachine extends StateMachineAdapter {
     private long count;
 

@@ -14,7 +14,8 @@ final class Balances {
     private final AtomicIntegerArray cents;
 
     /**
-     * The sum of the returned balances minus the sum of the expected ones. It must be 0 when no deposit is in flight.
+     * The sum of the balances that the deposits have returned, minus the sum of the balances that they were expected to
+     * return. It must be 0 whenever no deposit is in flight.
      */
     private final LongAdder difference = new LongAdder();
 
@@ -27,8 +28,8 @@ final class Balances {
     }
 
     /**
-     * Returns a random idempotency key. It spreads over an index like {@link UUID#randomUUID}, but is cheaper to
-     * generate.
+     * Returns a random idempotency key. The keys are distributed as evenly as those of {@link UUID#randomUUID}, but are
+     * cheaper to generate.
      */
     static UUID newRequestKey() {
         return new UUID(

@@ -38,14 +38,14 @@ final class CreationRace {
     private static final int CYCLES = 5_000;
 
     /**
-     * The wait before leftover resources are measured. It outlasts a pool's idle threads and the timers of the last
-     * requests.
+     * How long to wait before checking for leaked resources. By then, idle pool threads have exited and the timers of
+     * the last requests have expired.
      */
     private static final Duration REST = Duration.ofSeconds(70);
 
     /**
-     * Matches the files of the shared log and the root group, which are excluded because they still grow toward their
-     * limits on a new host.
+     * Matches the files of a host's shared log and of its root group. They are left out of the measurement, because on
+     * a new host they keep growing until they reach their size limits.
      */
     private static final Pattern HOSTS_OWN = Pattern.compile("/host-\\d/(log|groups/0+)/");
 

@@ -32,7 +32,10 @@ final class Population {
     private final int keys;
     private final List<Watch> watches = new ArrayList<>();
 
-    /** Describes the test data without writing it yet. Measured requests go through {@code store}. */
+    /**
+     * Creates an instance for the given number of keys, without writing any data yet. The requests that the benchmark
+     * measures are sent through {@code store}.
+     */
     Population(Store store, int keys) {
         this.store = store;
         this.keys = keys;
@@ -43,8 +46,8 @@ final class Population {
      * covered by one watch.
      */
     void settle(Store resident) throws InterruptedException, ExecutionException {
-        // Make the same number of puts regardless of the key count, so that the history is full and the JIT warm-up is
-        // equal.
+        // Make the same number of puts for every key count. This fills the store's revision history, and gives every
+        // run the same JIT warm-up.
         for (int first = 0; first < MOST_KEYS; first += BATCH) {
             IntStream.range(first, first + BATCH)
                     .mapToObj(number -> put(resident, number % keys))

@@ -15,7 +15,10 @@ import org.apache.zookeeper.server.admin.AdminServer.AdminServerException;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 
-/** ZooKeeper's servers, which sync their logs by default, and Curator's clients of them. */
+/**
+ * Starts ZooKeeper servers for the benchmark, and connects Curator clients to them. The servers sync their logs to
+ * disk, which is ZooKeeper's default.
+ */
 final class ZooKeepers {
     private static final int RETRIES = 3;
     private static final int RETRY_MILLIS = 1_000;
@@ -48,7 +51,7 @@ final class ZooKeepers {
         });
     }
 
-    /** A client with a session of its own. */
+    /** Returns a started Curator client that has its own ZooKeeper session. */
     static CuratorFramework connect(Site site) {
         CuratorFramework client = CuratorFrameworkFactory.newClient(
                 String.join(",", site.addresses()), new RetryNTimes(RETRIES, RETRY_MILLIS));

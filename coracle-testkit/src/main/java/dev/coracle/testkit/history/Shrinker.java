@@ -263,8 +263,8 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
      * {@code Model.viable} rejects every state in which the reduced history may start.
      */
     private List<String> furthest() {
-        // Search again without the model's hints, so that the report can name the operation whose output is wrong. With
-        // hints, a search may abandon an order before reaching the wrong output.
+        // Search again without the model's pruning hints. With them, the search may abandon an order of operations
+        // early, and the report could then not name the operation whose output is wrong.
         Search<S, I, O> shown =
                 new Search<>(withoutHints(), proof.required, proof.options, proof.starts, configurationsPerTrial);
         if (shown.run() == Search.Ending.LIMITED) {

@@ -10,7 +10,10 @@ public interface TransportListener {
     /** A listener that ignores all events. */
     TransportListener NONE = new TransportListener() {};
 
-    /** Called when a peer has accepted this node's stream. */
+    /**
+     * Called when this node has connected to a peer, and the peer has accepted the handshake. {@code incarnation} is
+     * the ID of the peer's data directory.
+     */
     default void connected(long peer, long incarnation) {}
 
     /**
@@ -26,8 +29,9 @@ public interface TransportListener {
     default void mistaken(Handshake handshake) {}
 
     /**
-     * Called when a node of a different cluster connects because it expects one of its own members at this address, and
-     * that member's ID differs from this node's ID. If the IDs are equal, {@link #mistaken} is called instead.
+     * Called when a node of a different cluster connects, expecting to find one of its own members at this address.
+     * This method is used if the expected member's ID differs from this node's ID. If the IDs are equal,
+     * {@link #mistaken} is called instead.
      */
     default void misaddressed(Handshake handshake) {}
 
@@ -45,9 +49,9 @@ public interface TransportListener {
     default void storageFailed(StorageException failure) {}
 
     /**
-     * Called when a thread that serves calls has died, for example from an {@code OutOfMemoryError}. The thread is
-     * replaced. A host's transport also calls this if it ran out of memory during a send, after which it must be
-     * closed.
+     * Called when a thread that serves calls has died, for example from an {@code OutOfMemoryError}. The transport
+     * replaces the thread. The transport of a multi-group host also calls this method if it runs out of memory while
+     * sending. In that case, the transport must be closed.
      */
     default void failed(Throwable error) {}
 }

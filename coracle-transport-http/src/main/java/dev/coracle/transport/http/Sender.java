@@ -58,8 +58,8 @@ final class Sender {
     }
 
     /**
-     * Delivers a message to the node, retrying while its queue is full until the sender would time out, and then
-     * responds.
+     * Delivers a message to the local node, and then responds to the HTTP request. If the node's queue is full,
+     * delivery is retried for as long as the sender would wait for the response.
      *
      * @param onTaken called when the node has accepted the message, before the response is sent
      */

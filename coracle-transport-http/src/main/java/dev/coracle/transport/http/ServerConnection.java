@@ -96,7 +96,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         channel.read();
     }
 
-    /** Reads more input, with the default timeout. */
+    /** Reads more input, and closes the connection if none arrives within the configured {@code silenceTimeout}. */
     void more() {
         more(context.config.silenceTimeout);
     }
@@ -133,7 +133,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         answer(context.replies.error(status, text, Signature.CLUSTER));
     }
 
-    /** Sends an internal server error, and closes the connection as Go does. */
+    /** Responds with status 500 and then closes the connection, as Go's HTTP server does. */
     void fail(String text) {
         staysOpen = false;
         refuse(HttpResponseStatus.INTERNAL_SERVER_ERROR, text);

@@ -144,8 +144,9 @@ final class TransportContext {
     }
 
     /**
-     * Checks whether Go nodes forward messages of this type with the original sender's ID, as a follower does with a
-     * third node's proposal.
+     * Returns whether an etcd node may forward a message of this type on behalf of another node. A forwarded message
+     * keeps the original sender's ID. For example, a follower forwards another node's proposal to the leader in this
+     * way.
      */
     static boolean isPassedOn(MessageType type) {
         return type == MessageType.PROPOSE || type == MessageType.READ_INDEX || type == MessageType.TRANSFER_LEADER;

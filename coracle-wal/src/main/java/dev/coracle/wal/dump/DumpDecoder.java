@@ -32,7 +32,10 @@ final class DumpDecoder {
     private long dataFrom;
     private long dataTo;
 
-    /** Creates a decoder that starts at the first segment, ignoring any earlier ones. */
+    /**
+     * Creates a decoder that reads the given segments in order. The first of them need not be the first segment of the
+     * log.
+     */
     DumpDecoder(List<DumpBytes> segments) {
         this.segments = segments;
     }

@@ -27,7 +27,7 @@ public final class RunningChecksum {
         return (int) crc.getValue();
     }
 
-    /** Resumes a checksum chain from the given value. */
+    /** Sets the checksum to the given value, so that later updates continue from it. */
     public void start(int value) {
         // Compute the four bytes by running the CRC backward for 32 bits from the desired state, which is the
         // complement of the value. In each step, a set top bit means that the forward step XORed in the polynomial.
@@ -35,7 +35,8 @@ public final class RunningChecksum {
         for (int bit = 0; bit < Integer.SIZE; bit++) {
             state = state < 0 ? ((state ^ POLYNOMIAL) << 1) | 1 : state << 1;
         }
-        // A fresh CRC state is all ones, and the first four bytes are XORed into it.
+        // After a reset, the CRC state is all ones, and the first four input bytes are XORed into it. Feeding the
+        // complement of the computed state therefore produces that state.
         int bytes = ~state;
         for (int i = 0; i < Integer.BYTES; i++) {
             seed[i] = (byte) (bytes >>> (i * Byte.SIZE));

@@ -46,7 +46,9 @@ public final class WalSurvivors {
         size++;
     }
 
-    /** Notes that the log restarts after the given record, so that it and all earlier records are discarded. */
+    /**
+     * Records that the log starts over after the given record. The given record and all earlier records are discarded.
+     */
     public void beginAt(long record) {
         beginning = record;
     }

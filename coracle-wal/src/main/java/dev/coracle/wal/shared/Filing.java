@@ -35,15 +35,18 @@ final class Filing {
     private final SharedLogOptions options;
     private final ParallelTasks parallel;
 
-    /** The ID of the last journal compaction for which {@link #waiting} was filled. */
+    /**
+     * The ID of the most recent journal compaction that this class has begun. It is used to fill {@link #waiting} only
+     * once per compaction.
+     */
     private long listedRound;
 
     /** The Raft groups that the current journal compaction has yet to process, by key. */
     private final Map<Long, GroupLog> waiting = new TreeMap<>();
 
     /**
-     * The point-in-time copies of the groups' logs for the current journal compaction, by group key. They are kept here
-     * because each group hands out its copy only once.
+     * The point-in-time copies of the groups' logs for the current journal compaction, by group key. They are cached
+     * here because {@code GroupLog.takeImage} returns each copy only once.
      */
     private final Map<Long, GroupImage> images = new TreeMap<>();
 
@@ -59,7 +62,10 @@ final class Filing {
         this.parallel = new ParallelTasks(helpers);
     }
 
-    /** Returns the number of times that any group's entries were moved to its files. Any thread may call this. */
+    /**
+     * Returns how many times a group's entries have been moved from the shared journal to the group's own files, summed
+     * over all groups. Any thread may call this.
+     */
     long filedGroups() {
         return filedGroups.get();
     }
@@ -76,7 +82,8 @@ final class Filing {
         }
         List<Append> batch = nextBatch(round);
         parallel.runAll(batch);
-        // Handle the successful groups first, so that a full disk does not make them write their entries again.
+        // Record the successful writes first. The next loop throws if the disk is full, and unrecorded writes would
+        // then be repeated.
         for (Append append : batch) {
             append.adoptIfWritten();
         }
@@ -132,7 +139,8 @@ final class Filing {
 
     /**
      * Returns a copy of the group's log as of the start of this journal compaction, or null if the group did not exist
-     * then. If the group had already been dropped, it is also removed from the store.
+     * at that time. If the group was dropped before the compaction started, this method also removes it from
+     * {@code groups}.
      */
     private @Nullable GroupImage imageOf(GroupLog group, long round) {
         GroupImage image = images.containsKey(group.key()) ? images.get(group.key()) : group.takeImage(round);
@@ -169,7 +177,7 @@ final class Filing {
         private final List<Entry> committed;
         private final long bytes;
 
-        // run() sets exactly one of these two fields.
+        // The outcome of run(), which sets either "written" or "failure".
         private @Nullable List<EntryFile> written;
         private @Nullable GroupStorageException failure;
 

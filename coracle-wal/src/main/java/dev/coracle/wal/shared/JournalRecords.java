@@ -53,7 +53,7 @@ final class JournalRecords {
         return head(DROP, key).take();
     }
 
-    /** Applies the records of one journal entry to the groups, and returns their number. */
+    /** Applies the records of one journal entry to the groups' logs, and returns the number of records. */
     static int replay(Entry entry, Map<Long, GroupLog> groups) throws IOException {
         byte[] data = entry.data();
         return replay(data == null ? new byte[0] : data, groups);

@@ -55,7 +55,10 @@ final class ParallelTasks {
         rethrow();
     }
 
-    /** Submits a helper if there are more waiting tasks than the calling thread is about to take. */
+    /**
+     * Asks the executor for another helper thread if at least two tasks are waiting. A single waiting task needs no
+     * helper, because the calling thread is about to run it.
+     */
     private void maybeCallHelper() {
         synchronized (this) {
             if (helperIsComing || called == MAX_HELPERS || waiting.size() < 2) {

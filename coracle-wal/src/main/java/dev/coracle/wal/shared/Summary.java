@@ -31,7 +31,7 @@ final class Summary {
 
     private Summary() {}
 
-    /** Returns the metadata of the summary at an index of the journal. */
+    /** Returns the snapshot metadata for a summary that covers the journal up to the given index. */
     static SnapshotMetadata metadata(long index) {
         return new SnapshotMetadata(index, Journal.TERM, ConfState.ofVoters(1L));
     }
@@ -184,7 +184,8 @@ final class Summary {
 
     private static FieldReader readFrame(InputStream in) throws IOException {
         int length = new FieldReader(in.readNBytes(Integer.BYTES)).int32();
-        // readNBytes allocates only as much as the stream really has.
+        // A corrupt length cannot exhaust the heap, because readNBytes allocates memory only for the bytes that it
+        // actually reads.
         byte[] frame = in.readNBytes(Math.max(length, 0));
         FieldReader.expect(frame.length == length, "a complete frame");
         return new FieldReader(frame);

@@ -34,7 +34,7 @@ interface Shard extends QueryableStateMachine<Shard.Request, String> {
     /** Sets the value at a key. */
     void set(String key, String value);
 
-    /** A sorted copy of all entries. */
+    /** Returns a copy of all entries in this shard, sorted by key. */
     Map<String, String> entries();
 
     @Override

@@ -6,12 +6,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message from one entity to another. Its optional {@code refund} is a compensating command, which is sent back to
- * the sender if the message is refused.
+ * A message from one entity to another. The optional {@code refund} is a compensating command. If the recipient refuses
+ * the message, that command is sent back to the sender in a refund message.
  *
- * @param fromShards the name of the sender's shard set. It is empty if the recipient is in the same set, so that a copy
- *     restored under another name sends refunds to itself.
- * @param reason why the original message was refused, if this message is a refund; otherwise null
+ * @param fromShards the name of the sender's shard set, or empty if the recipient is in the same set. Omitting the name
+ *     keeps refunds within the set even if the set is restored from a backup under another name.
+ * @param reason why the original message was refused, if this is a refund message; otherwise null
  * @param doublings how many times the number of messages has doubled along the chain of messages that caused this one;
  *     used to limit fan-out
  */
@@ -25,7 +25,10 @@ public record Letter(
         @Nullable Problem reason,
         int doublings)
         implements Input {
-    /** The maximum encoded size. It leaves room for the names and the reason that a refund adds. */
+    /**
+     * The maximum encoded size of a message between entities. It is below the general limit for messages, because a
+     * refused message is sent back with extra names and the reason for the refusal.
+     */
     public static final int MAX_BYTES = Effects.MAX_MESSAGE_BYTES - 2048;
 
     public Letter {
@@ -38,7 +41,7 @@ public record Letter(
         }
     }
 
-    /** Creates a message that starts a new chain of messages. */
+    /** Creates a message whose fan-out counter, {@code doublings}, is 0. */
     public Letter(
             String to,
             byte[] command,
@@ -55,8 +58,8 @@ public record Letter(
     }
 
     /**
-     * Returns the refund that a refusing entity of the given type sends back, or empty if this message has no
-     * compensating command.
+     * Returns the message that carries this message's compensating command back to the sender, or empty if there is no
+     * such command. {@code type} is the type of the entity that refused this message.
      */
     public Optional<Letter> returned(String type, Problem why) {
         return Optional.ofNullable(refund).map(bytes -> new Letter(from, bytes, to, type, "", null, why, doublings));

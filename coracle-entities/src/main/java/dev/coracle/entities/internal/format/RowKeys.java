@@ -18,7 +18,7 @@ public final class RowKeys {
     public static final byte WAITING = 'w';
     public static final byte PARKED = 'p';
 
-    // The kinds of time-ordered indexes. The value of an index entry is the key of another row.
+    // The key prefixes of the indexes that are sorted by time. The value of an index entry is the key of another row.
     public static final byte TIMERS = 'T';
     public static final byte RETRIES = 'P';
     public static final byte LINES = 'L';

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A pending timer or message, which the leader runs as a command.
  *
- * @param row the key of the job's row: a timer, a message in the inbox or in an entity's queue of blocked messages, or
- *     parked work
- * @param id distinguishes the job from an earlier or later job in the same row
+ * @param row the key of the row that stores this job. That row is a timer, a message in the inbox, a message in an
+ *     entity's queue of blocked messages, or a failed or paused (parked) timer or message
+ * @param id distinguishes this job from an earlier or later job that is stored under the same key
  * @param timerRow the key of the timer's row, or null for a message
  */
 record TimerOrMessageJob(
@@ -59,7 +59,7 @@ record TimerOrMessageJob(
         return EntityRequestTypeRegistry.classOf(command);
     }
 
-    /** Returns true if an operator has requested this attempt. */
+    /** Returns true if this job had failed or was paused, and an operator has requested that it run again. */
     boolean isForced() {
         return parked != null && parked.forced();
     }

@@ -9,8 +9,8 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The context in which a shard builds one batch in a unit test. The shard always stays the leader, has unlimited
- * capacity, and never has its effects suspended.
+ * A test stub for the environment in which a shard processes one batch of requests. In this stub, the shard always
+ * stays the leader and has unlimited capacity. Its events, messages and timers are never suspended.
  */
 public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, Answer> {
     /** A call that stores its response for the test to read. */

@@ -44,12 +44,12 @@ public final class Connection {
         return watches;
     }
 
-    /** Records that the client has made the read that starts a health probe. */
+    /** Records that the client has sent the read request with which an etcd client begins a health check. */
     public void beginProbe() {
         probing = true;
     }
 
-    /** Ends a health probe, and returns whether one was in progress. */
+    /** Marks the client's health check as finished, and returns whether one was in progress on this connection. */
     public boolean maybeEndProbe() {
         boolean begun = probing;
         probing = false;

@@ -72,7 +72,7 @@ public final class Methods extends HandlerRegistry {
     private final Runnable beforeStep;
     private final Semaphore longQueues = new Semaphore(MAX_LONG_QUEUES);
 
-    /** The calls that have been admitted and not yet released. */
+    /** The listeners of the gRPC calls that currently count toward the server's limit on concurrent calls. */
     private final Set<CallListener> listeners = ConcurrentHashMap.newKeySet();
 
     private volatile boolean stopped;
@@ -80,8 +80,9 @@ public final class Methods extends HandlerRegistry {
     /**
      * The number of consecutive ticks for which this member has lagged behind the cluster. Written by {@link #tick}.
      *
-     * <p>A lagging member must eventually turn its streams away, because its watches get no events. A client that kept
-     * its lease alive through this member could acquire a lock without noticing, and block all other clients.
+     * <p>A member that keeps lagging must close its clients' streams, because its watches receive no events. Otherwise
+     * a waiting client could be granted a lock and never be notified. That client would keep renewing its lease through
+     * this member, and so would block all other clients.
      */
     private volatile long behindTicks;
 
@@ -97,7 +98,7 @@ public final class Methods extends HandlerRegistry {
         capacity = new Connection.Capacity(limits);
     }
 
-    /** Creates a new connection's shares of the server's limits. */
+    /** Creates the state of a new client connection, which tracks how much of each server limit the connection uses. */
     public Connection connection() {
         return new Connection(capacity);
     }
@@ -112,7 +113,10 @@ public final class Methods extends HandlerRegistry {
         return connection;
     }
 
-    /** Creates a unary method that is not registered under a name, so gRPC does not serve it. */
+    /**
+     * Creates a handler for a unary method without adding it to this registry. The handler is therefore not reachable
+     * through gRPC.
+     */
     public static <T> Method unary(Parser<T> parser, Unary<T> method) {
         return new Method(true, (admitted, needsLeader) -> new UnaryListener<>(admitted, parser, method));
     }
@@ -146,8 +150,8 @@ public final class Methods extends HandlerRegistry {
     }
 
     /**
-     * Schedules the periodic timeout check of every call. Called about once a second. The calls share this one timer
-     * because a timer per call could be stopped for good by a single failure.
+     * Schedules a timeout check for each open call. Called about once a second by one shared timer. Calls have no
+     * timers of their own, because a single failure could stop such a timer permanently.
      */
     public void tick() {
         if (!stopped) {
@@ -164,7 +168,10 @@ public final class Methods extends HandlerRegistry {
         return listeners.size();
     }
 
-    /** Ends all calls as unavailable. If gRPC canceled them instead, clients would not resume their watches elsewhere. */
+    /**
+     * Closes all open calls with the status UNAVAILABLE, so that clients resume their watches on another member.
+     * Clients would not do that if the calls were left for gRPC to cancel.
+     */
     public void stop() {
         stopped = true;
         listeners.forEach(listener -> listener.call.execute(() -> listener.call.close(Errors.STOPPED)));
@@ -212,8 +219,8 @@ public final class Methods extends HandlerRegistry {
             intake.open(call, unary);
             start(grpc, call, unary);
         };
-        // From here on, the call counts toward the limit until its listener releases it. No exception may escape,
-        // because gRPC would then never get the listener.
+        // Once maybeTake succeeds, the call counts toward the limit on concurrent calls, and only its listener can undo
+        // that. Catch all exceptions from here on, so that the listener is always returned to gRPC.
         if (!places.maybeTake(1)) {
             return refuse(grpc, Errors.TOO_MANY_REQUESTS);
         }

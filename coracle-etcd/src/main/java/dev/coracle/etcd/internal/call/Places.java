@@ -3,8 +3,8 @@ package dev.coracle.etcd.internal.call;
 /**
  * Limits the number of concurrent calls, streams or watches of a server. Thread-safe.
  *
- * <p>Connections that have only a few of them may exceed the limit by a small reserve. A client that has exhausted the
- * limit therefore cannot keep another client from releasing its lock.
+ * <p>A small reserve above the limit is available only to connections that have few of these open. Even if one client
+ * has used up the limit, other clients can therefore still send requests, for example to release a lock.
  */
 public final class Places {
     private static final int FEW = 64;

@@ -84,7 +84,8 @@ public final class Probes {
             StringBuilder lines = new StringBuilder();
             boolean passed = true;
             for (String name : names) {
-                // The remaining checks always pass, because a member that responds can read its own state.
+                // Only two of the named checks can fail. The others always pass, because a member that can respond can
+                // also read its own state.
                 String failure = switch (name) {
                     case LINEARIZABLE -> read;
                     case NON_LEARNER -> isLearner() ? "not supported for learner" : PASSED;

@@ -32,11 +32,11 @@ record ClockComparison(boolean confirmed, long correctionMillis, List<Long> succ
     }
 
     /**
-     * Compares this member's clock with the voters' clocks. Every member derives the same reference time from the same
-     * readings. A member that takes over because its clock is correct therefore reaches the same conclusion, and
-     * leadership does not move back and forth.
+     * Compares this member's clock with the voters' clocks. Given the same readings, every member picks the same clock
+     * as the correct one. If leadership moves to a member with a correct clock, the new leader therefore also finds its
+     * clock correct, and does not transfer the leadership back.
      *
-     * @param answers the responses of the voters, including this member if it is a voter
+     * @param answers the clock readings of the voters, including this member if it is a voter
      */
     static ClockComparison of(List<Answer> answers, int voters) {
         if (near(0, answers).size() > voters / 2) {

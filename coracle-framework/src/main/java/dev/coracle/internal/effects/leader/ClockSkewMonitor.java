@@ -23,16 +23,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares this member's wall clock with those of the other members, and passes the result to the
- * {@link EntryTimestampClock}. Followers also compare their clocks once per leader. If the clocks later disagree and
- * none has a majority, a clock that was confirmed this way is trusted. Confined to the timer thread, except for
- * {@link #answer} and {@link #warnings}.
+ * {@link EntryTimestampClock}.
+ *
+ * <p>Followers also run a comparison after each leader change, and remember whether a majority agreed with their clock.
+ * If a later comparison finds no majority for any clock, it trusts a clock that had a majority earlier.
+ *
+ * <p>Confined to the timer thread, except for {@link #answer} and {@link #warnings}.
  */
 public final class ClockSkewMonitor {
     private static final long WARNING_MILLIS = 1_000;
 
     /**
-     * The interval between clock comparisons. It applies on a follower whose clock has not been confirmed by a
-     * majority, and on a leader whose status is being requested.
+     * The interval between repeated clock comparisons. A follower repeats the comparison until a majority agrees with
+     * its clock. A leader repeats the comparison as long as its status is being requested.
      */
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -56,8 +59,8 @@ public final class ClockSkewMonitor {
     private final Runnable onChecked;
 
     /**
-     * The minimum amount by which each member's clock is ahead, or behind if negative. Contains only differences that
-     * warrant a warning.
+     * How many milliseconds each member's clock is at least ahead of this member's clock, by member ID. A negative
+     * value means that the clock is behind. Contains only differences that are large enough for a warning.
      */
     private final Map<Long, Long> differences = new ConcurrentSkipListMap<>();
 
@@ -65,8 +68,8 @@ public final class ClockSkewMonitor {
     private volatile ClockComparison vote = new ClockComparison(false, 0, List.of());
 
     /**
-     * The leader and the clock offset at the last comparison in which a majority agreed with this member's clock, or
-     * null if there was none.
+     * The state recorded when a majority last agreed with this member's clock: the leader at that time, and the clock's
+     * offset. Null if a majority has never agreed.
      */
     private volatile EntryTimestampClock.@Nullable Basis confirmed;
 
@@ -87,7 +90,10 @@ public final class ClockSkewMonitor {
         this.onChecked = onChecked;
     }
 
-    /** Returns the response to {@link CallKind#TIME}. */
+    /**
+     * Returns the encoded response to another member's {@link CallKind#TIME} request. It contains this member's
+     * wall-clock time, and whether a majority has agreed with that clock.
+     */
     public byte[] answer() {
         long nowMillis = timing.clock().timeMillis();
         return new ByteWriter().int64(nowMillis).bool(wasConfirmed(nowMillis)).toByteArray();
@@ -187,8 +193,8 @@ public final class ClockSkewMonitor {
         long theirs = in.int64("time");
         // Older members (format level 7) send only the time.
         boolean confirmedThere = reply.length > Long.BYTES && in.bool("confirmed");
-        // Use the smallest possible difference, since the member read its clock at an unknown time between the request
-        // and the response.
+        // The other member read its clock at an unknown time between the request and the response. Count only the
+        // amount by which its reading lies outside that interval.
         long aheadMillis = Math.min(0, theirs - sentMillis) + Math.max(0, theirs - clock.calendarMillisBy(round.basis));
         return new ClockComparison.Answer(id, aheadMillis, confirmedThere || wasConfirmed(theirs));
     }
@@ -209,9 +215,9 @@ public final class ClockSkewMonitor {
     }
 
     /**
-     * Evaluates the clock readings received in a round of comparisons. The evaluation waits up to one election timeout
-     * for unresponsive voters. If this member's clock has never been confirmed, it also waits until a majority of the
-     * group has responded.
+     * Decides the outcome of a round of clock comparisons, if enough readings have arrived. Voters that do not respond
+     * are waited for up to one election timeout. If no majority has ever agreed with this member's clock, the decision
+     * also waits until a majority of the group has responded.
      */
     private void count(Round round) {
         ClockComparisonPeers.Choice asked = peers.choose(node.id());

@@ -53,9 +53,10 @@ public final class EffectDigestProposer {
     }
 
     /**
-     * Logs the next digest, if one is due.
+     * Proposes the next digest entry, if one is due.
      *
-     * @param again requests another call of this method
+     * @param again a callback that schedules another call of this method; it is run when the proposal or a delay has
+     *     ended
      */
     void advance(Runnable again) {
         EffectLogEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);

@@ -27,8 +27,9 @@ public final class ProposalThrottle {
      */
     private static final int PARTS_OF_LIMIT = 4;
     /**
-     * The memory that each entry in flight is assumed to add, even if recent entries have added none. This caps the
-     * number of entries in flight, but never below {@code MIN_WINDOW_OF_SMALL_ENTRIES}.
+     * The minimum memory that each unapplied entry is assumed to need, even if recent entries have needed none. The
+     * memory limit divided by this value caps the number of unapplied entries. That cap is never lower than
+     * {@code MIN_WINDOW_OF_SMALL_ENTRIES}.
      */
     private static final long SURPRISE_BYTES = 16 << 10;
 
@@ -58,7 +59,7 @@ public final class ProposalThrottle {
     private final EffectProcessingThread worker;
     private final MemberLogger log;
 
-    // Guarded by this.
+    // The requests that are waiting to be proposed. Guarded by this.
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int inFlight;
 
@@ -107,7 +108,10 @@ public final class ProposalThrottle {
         return used;
     }
 
-    /** Records the bytes that a command or an idempotency key has just added to the effects. */
+    /**
+     * Records how many bytes of memory an applied entry has just added in events, messages, timers or an idempotency
+     * key.
+     */
     public synchronized void onGrowth(long bytes) {
         growthBytes = Math.max(growthBytes, (double) bytes);
     }
@@ -149,15 +153,15 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Fails a request whose step threw. Never throws itself, because the step may belong to another caller, and the
-     * queued requests must continue.
+     * Fails a request because the code that proposes its entry has thrown. This method never throws, because the
+     * current thread may be running another caller's request, and must go on to run the remaining queued requests.
      */
     private void failStep(Reply<?> turn, Throwable cause) {
         try {
             turn.failed(STEP_FAILED);
             log.error("proposing an entry has failed", cause);
         } catch (RuntimeException | Error again) {
-            // Reporting failed because the heap is still full.
+            // Ignore the error. Reporting the failure can itself fail if the heap is still full.
         }
     }
 
@@ -172,8 +176,9 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Logs an empty barrier entry if entries with an unknown outcome are keeping queued requests waiting. Once the
-     * barrier is applied, those entries no longer count as in flight.
+     * Proposes an empty entry (a barrier) if queued requests are blocked by earlier proposals whose outcome is unknown.
+     * Once the barrier is applied, each earlier proposal has been either applied or lost, and no longer counts toward
+     * the limit.
      */
     private void settleDoubts() {
         int covered;
@@ -187,7 +192,8 @@ public final class ProposalThrottle {
         try {
             proposals.barrier(ReplyCallbacks.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
         } catch (RuntimeException | Error e) {
-            // Clear the flag, so that the next request retries the barrier.
+            // The barrier entry was not proposed. Clear barrierIsOpen, so that the next request tries to propose it
+            // again.
             synchronized (this) {
                 barrierIsOpen = false;
             }
@@ -245,7 +251,8 @@ public final class ProposalThrottle {
     }
 
     /**
-     * The reply of one entry in flight. When the entry's outcome is known, it lets the throttle admit another entry.
+     * Wraps the reply callback of one proposed entry. When the entry's outcome is known, this wrapper tells the
+     * throttle that another entry may be proposed.
      */
     private final class Turn<T extends @Nullable Object> implements Reply<T> {
         private final Reply<T> reply;

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Finds out how many of a group's voters have a responsive state machine. A member whose state machine hangs still
- * votes and stores entries, so Raft does not show this. Used only on the applier thread.
+ * Finds out how many of a group's voters have a responsive state machine. Raft itself cannot tell, because a member
+ * whose state machine hangs still votes and stores entries. Used only on the applier thread.
  */
 public final class StateMachineLivenessProbe {
     private static final Duration VALIDITY = Duration.ofSeconds(5);

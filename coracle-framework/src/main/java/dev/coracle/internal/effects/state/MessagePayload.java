@@ -8,14 +8,16 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The payload of an {@link PendingEffect} that is sent to another group.
+ * The payload of a message that one group sends to another. It is stored in a {@link PendingEffect} until it is
+ * delivered.
  *
- * @param keyHash selects the recipient's shard; -1 without a key
+ * @param keyHash the hash of the message's key, which selects the recipient's shard; -1 if the message has no key
  * @param version the application version that the command needs
- * @param type the type that the recipient must have; empty for a returned message, which every type accepts
- * @param body the command, or the content of a returned message; must not be modified
+ * @param type the name of the group type that the recipient must have. It is empty if the message is being returned to
+ *     its sender, because a group of any type accepts such a message
+ * @param body the encoded command, or the content of a returned message; must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // Messages are never compared.
+@SuppressWarnings("ArrayRecordComponent") // The array is harmless, because equals() is never used.
 public record MessagePayload(long keyHash, int version, String type, byte[] body) {
     /**
      * The maximum overhead that a log entry adds to a message's command, for names, IDs and the reason for a refusal.
@@ -30,7 +32,10 @@ public record MessagePayload(long keyHash, int version, String type, byte[] body
 
     private static final int MAX_REASON_CHARS = 800;
 
-    /** Creates the message that returns a command to the sender's shard with the given number. */
+    /**
+     * Creates a message that returns a refused or undeliverable command to its sender. {@code shard} is the number of
+     * the shard that sent the command.
+     */
     static MessagePayload returnOf(byte[] command, String recipient, String reason, long shard) {
         byte[] body = new ByteWriter()
                 .text(recipient)

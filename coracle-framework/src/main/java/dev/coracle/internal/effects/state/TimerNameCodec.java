@@ -14,7 +14,10 @@ public final class TimerNameCodec {
      */
     private static final String OF_MALFORMED_NAME = "m";
 
-    /** The prefix for a timer that returns an undeliverable message. The timer's effect ID follows. */
+    /**
+     * The name prefix of an internal timer that returns an undeliverable message to its sender. The rest of the name is
+     * the ID that the timer has as a pending effect.
+     */
     static final String OF_RETURN = "r";
 
     private TimerNameCodec() {}

@@ -30,7 +30,7 @@ public final class GroupDeleter {
     /**
      * Creates a deleter.
      *
-     * @param hasEffects whether any group in this cluster may have effects
+     * @param hasEffects tells whether any group in this cluster may have pending events, messages or timers
      */
     GroupDeleter(CatalogueEditor editor, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
         this.editor = editor;
@@ -39,7 +39,8 @@ public final class GroupDeleter {
     }
 
     /**
-     * Drains a group's effects and deletes it. Replies once the reachable hosts have stopped enough of its replicas.
+     * Waits for a group to deliver its pending events, messages and timers, and then deletes the group. Completes
+     * {@code reply} once the reachable hosts have stopped enough of the group's replicas.
      */
     public void delete(String name, long deadlineNanos, Reply<DeletionReport> reply) {
         Request request = new Request(name, deadlineNanos, editor.bounded(deadlineNanos, reply));

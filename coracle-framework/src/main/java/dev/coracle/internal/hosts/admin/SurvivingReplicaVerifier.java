@@ -17,8 +17,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reports on this host's replicas for a recovery or a restore. For a recovery it first verifies their files, since the
- * recovery drops all other copies before the survivor starts. Thread-safe.
+ * Reports the state of this host's replicas to a recovery or a restore. Before reporting a replica to a recovery, this
+ * class verifies the replica's files. That is necessary because a recovery drops all other replicas of the group before
+ * it starts the surviving one. Thread-safe.
  */
 public final class SurvivingReplicaVerifier {
     /** How long the result of a verification is cached for repeated requests. */
@@ -31,7 +32,10 @@ public final class SurvivingReplicaVerifier {
     private static final String STILL_WRITING =
             "has entries that its disk has not written yet. Repeat the request in a while";
 
-    /** Identifies the contents of a replica's files, by its key and its last log entry. */
+    /**
+     * Identifies the replica contents that a verification applies to. {@code key} identifies the replica in the host's
+     * shared log, and {@code last} is the replica's last log entry.
+     */
     private record Subject(long key, EntryId last) {}
 
     private record Reading(Subject subject, CompletableFuture<Optional<String>> damage) {}

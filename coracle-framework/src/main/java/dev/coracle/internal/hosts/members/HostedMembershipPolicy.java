@@ -17,8 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership rules for the leader of a hosted group. Only the catalogue decides its members, and the root group
- * provides their addresses.
+ * The rules that the leader of a hosted group applies to membership changes. The group's members are decided only by
+ * the catalogue of groups. The members' addresses come from the hosts' root group.
  */
 public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, long clusterId)
         implements LeaderMembershipPolicy {
@@ -32,8 +32,9 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     }
 
     /**
-     * Refuses to add members, and allows a promotion only if the catalogue says that the member is to stay. This keeps
-     * a voter that was demoted for removal from being promoted again.
+     * Returns the reason for refusing to add or promote a member, or null if the request is allowed. Adding a member is
+     * always refused. A promotion is allowed only if the catalogue lists the member and is not removing it. Otherwise a
+     * voter that was demoted in order to be removed could be promoted again.
      */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
@@ -61,12 +62,12 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     }
 
     /**
-     * Returns the voter to demote in the same configuration change as a promotion, or 0 if there is none. During a
-     * replica move, the source is demoted when the target is promoted. If both voted, the group might not survive the
-     * loss of their zone.
+     * Returns the voter to demote in the configuration change that promotes a learner, or 0 if there is none. When a
+     * replica moves between hosts, the old replica is demoted as the new one is promoted. If both were voters in the
+     * same zone, losing that zone could cost the group its majority.
      *
-     * <p>If several voters are leaving, the one most likely to fail is chosen. No voter is demoted in a group with
-     * fewer than three voters, which survives no failure anyway.
+     * <p>If several voters are being removed, the one most likely to fail is chosen. No voter is demoted in a group
+     * with fewer than three voters, because such a group cannot survive a failure anyway.
      */
     @Override
     public long yieldingVoter(LeaderTaskContext local, ConfState current) {
@@ -86,7 +87,10 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
                 .orElse(0L);
     }
 
-    /** Returns false, because a stopped replica must not delay the promotion of its replacement. */
+    /**
+     * Returns false, so that a promotion does not wait for unresponsive voters. The unresponsive voter may be the
+     * stopped replica that the promoted member replaces.
+     */
     @Override
     public boolean waitsForSilentVoters() {
         return false;

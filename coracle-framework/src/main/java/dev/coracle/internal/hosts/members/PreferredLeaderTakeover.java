@@ -13,9 +13,12 @@ import dev.coracle.raft.RoleName;
 import java.util.List;
 
 /**
- * Makes this replica the leader if it is the preferred one: once after it starts, and once after each change of the
- * group's hosts. The preferred replica itself requests the transfer, so leadership never moves to a stopped replica. A
- * leader that is elected or chosen afterward is left alone. Runs on the replica's worker.
+ * Requests the leadership for this replica if it is its group's preferred leader. This is done once after the replica
+ * starts, and once after each change of the group's hosts. If another member becomes the leader later, that member
+ * keeps the leadership.
+ *
+ * <p>Because the preferred replica itself requests the transfer, leadership never moves to a stopped replica. Runs on
+ * the replica's worker thread.
  */
 final class PreferredLeaderTakeover {
     /**
@@ -114,8 +117,8 @@ final class PreferredLeaderTakeover {
 
     private void claim(LeaderTaskContext local, List<Long> settledOrder) {
         if (!settledOrder.equals(order)) {
-            // The preferred leader order has changed. Wait again, so that leadership transfers that other hosts started
-            // under the old order can finish.
+            // The order of preferred leaders has changed during the delay. Restart the delay, so that leadership
+            // transfers that other hosts started under the old order can finish.
             busy = false;
             check(local, order);
             return;
@@ -132,7 +135,8 @@ final class PreferredLeaderTakeover {
             return;
         }
         if (local.commands().hasWrongClock()) {
-            // Retry later: a leader with a wrong clock would immediately hand over again.
+            // This member's wall clock is wrong, so as leader it would immediately transfer the leadership away. Try
+            // again later.
             end(local, settledOrder, 0);
             return;
         }

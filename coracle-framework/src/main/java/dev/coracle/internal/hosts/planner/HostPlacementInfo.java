@@ -36,7 +36,10 @@ public record HostPlacementInfo(
         HostResourceReport figures,
         Map<Long, String> zones,
         List<FailedReplicaMove> failures) {
-    /** Creates a profile with only the fields that release 4d560711 sends. */
+    /**
+     * Creates an instance with only the fields that an older release (commit 4d560711) sends. The other fields are
+     * empty or unknown.
+     */
     public HostPlacementInfo(
             long id,
             String zone,
@@ -119,7 +122,10 @@ public record HostPlacementInfo(
                 (entry, each) -> each.int64(entry.getKey()).text(entry.getValue()));
     }
 
-    /** Reads the zones of all hosts. Returns an empty map if the input has ended, as that of an older host does. */
+    /**
+     * Reads a map from host ID to zone. Returns an empty map if no input is left, because older hosts do not send this
+     * field.
+     */
     public static Map<Long, String> readZones(ByteReader all) throws MalformedException {
         return all.hasMore() ? all.map("zones", in -> in.int64("host"), in -> in.text("zone")) : Map.of();
     }

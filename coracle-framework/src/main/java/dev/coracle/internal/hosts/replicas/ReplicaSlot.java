@@ -61,12 +61,16 @@ public final class ReplicaSlot {
     private volatile boolean deleted;
 
     /**
-     * Whether an earlier replica of this group stopped because this host's application was incompatible with the
-     * group's log, and was then dropped because its move to this host was undone. Modified only on the worker.
+     * Whether a move of this group to this host was undone because this host's application was incompatible with the
+     * group's log. The flag remembers the incompatibility after the replica has been dropped. Modified only on the
+     * worker thread.
      */
     private volatile boolean hasContradicted;
 
-    /** Completes when the replica of a deleted group is down, with the voters that it last knew. */
+    /**
+     * Completes when the group has been deleted and this host's replica has stopped. Its value is the IDs of the voters
+     * in the replica's last configuration.
+     */
     private final CompletableFuture<List<Long>> down = new CompletableFuture<>();
 
     /** Completes when the files of a deleted group's replica have been dropped. */
@@ -96,7 +100,10 @@ public final class ReplicaSlot {
                 .worker("coracle-start-" + name, thrown -> refuse(ApplicationCodeGuard.describe(thrown), thrown));
     }
 
-    /** Updates the replica to match the group's row. Called with each catalogue state that has the group. */
+    /**
+     * Schedules an update that starts, stops or replaces the replica to match the group's row in the catalogue. Called
+     * for each new catalogue state that contains the group.
+     */
     void follow(CatalogueGroupRecord current) {
         if (!current.equals(row)) {
             row = current;
@@ -124,7 +131,8 @@ public final class ReplicaSlot {
             return;
         }
         if (ends) {
-            // Also drop files from an earlier run, for which this slot may not have started a replica yet.
+            // Also delete the replica files that an earlier run of this host left behind, even if no replica has been
+            // started from them in this run.
             Optional.ofNullable(current.replicaOn(host))
                     .filter(last -> old == null || last.key() != old.key())
                     .ifPresent(this::drop);
@@ -135,7 +143,7 @@ public final class ReplicaSlot {
         }
 
         if (state.placed() == null) {
-            // This also clears an earlier failure to create the group.
+            // Replacing the state also clears any recorded failure to create the group.
             state = wanted == null ? new ReplicaSlotState.Vacant() : firstState(current, wanted);
         } else if (state instanceof ReplicaSlotState.GivenUp && !current.isMoving(host)) {
             state = state.withoutProblem();
@@ -154,9 +162,9 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Stops a replica that the catalogue no longer lists. If the replica is already down, deletes its files and returns
-     * true. Otherwise schedules another update and returns false. The files are kept if a recovery restarts the group
-     * from them.
+     * Stops a replica that the catalogue no longer lists, and returns whether it has finished stopping. If it has, its
+     * files are deleted, unless a recovery will restart the group from them. If it has not, another call of
+     * {@code update} is scheduled.
      */
     private boolean maybeEnd(CatalogueReplicaRecord old, @Nullable CatalogueReplicaRecord successor, boolean ends) {
         StartedReplica last = state.started();
@@ -242,8 +250,9 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Frees the heap of an incoming replica that was aborted. This does not wait for the move to be undone in the
-     * catalogue, because that needs a majority of the hosts and may take a long time.
+     * Drops the reference to a replica whose move to this host was aborted, so that its heap can be reclaimed. This
+     * method does not wait for the catalogue to undo the move, because that needs a majority of the hosts and may take
+     * a long time.
      */
     private void release(StartedReplica replica, String reason) {
         if (state instanceof ReplicaSlotState.Started last && last.started().equals(replica)) {
@@ -268,7 +277,7 @@ public final class ReplicaSlot {
         }
     }
 
-    /** Records why the group cannot be created. Does nothing if it already exists. */
+    /** Records why the group cannot be created. Does nothing if the group is already in the catalogue. */
     void refuseIfMissing(String reason) {
         worker.execute(() -> {
             if (row == null) {
@@ -284,8 +293,8 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Restarts the replica if it has stopped. The future completes with the reason if it is still not running, and is
-     * otherwise empty.
+     * Restarts the replica if it has stopped. The future completes with an empty optional if the replica is running
+     * afterward, and otherwise with the reason why it is not.
      */
     public CompletableFuture<Optional<String>> restart() {
         CompletableFuture<Optional<String>> outcome = new CompletableFuture<>();
@@ -318,8 +327,8 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Returns a future that completes when the replica that the current row places here has restored its snapshot, or
-     * has failed to start.
+     * Returns a future that completes when this host's replica has restored its snapshot or has failed to start. If the
+     * replica is being replaced, the future waits for the new replica that the catalogue lists.
      */
     public CompletableFuture<?> whenStarted() {
         CompletableFuture<VoidResult> reached = new CompletableFuture<>();
@@ -336,7 +345,8 @@ public final class ReplicaSlot {
         } else if (last != null
                 && last.lifecycle().stopped().isDone()
                 && !last.storage().released().isDone()) {
-            // Stop waiting: the previous replica's state machine hangs, so this one cannot start.
+            // The new replica cannot start, because the previous replica's state machine hangs and has not released its
+            // files. Stop waiting.
             reached.complete(VoidResult.DONE);
         } else {
             worker.schedule(() -> awaitStart(reached), START_POLL_NANOS);
@@ -378,14 +388,17 @@ public final class ReplicaSlot {
         return last == null || last.lifecycle().hasStopped() ? null : last.engine();
     }
 
-    /** Returns the replica, or null if it is not running or is {@linkplain #isInTransit in transit}. */
+    /**
+     * Returns the replica if it can serve requests. Returns null if it is not running, or if it is a non-leader that is
+     * {@linkplain #isInTransit being moved} to or from this host.
+     */
     public @Nullable GroupEngine<?, ?, ?> serving() {
         return isInTransit() ? null : running();
     }
 
     /**
-     * Returns whether the replica is being moved to or from this host and is not the leader. It may then lag, or stop
-     * at any moment.
+     * Returns whether the replica is being moved to or from this host and is not the leader. Such a replica may lag
+     * behind, or may stop at any moment.
      */
     private boolean isInTransit() {
         CatalogueGroupRecord current = row;
@@ -420,7 +433,10 @@ public final class ReplicaSlot {
         return plan == null;
     }
 
-    /** Returns false if the group runs only on other hosts. */
+    /**
+     * Returns whether the group is relevant to this host. The result is false only if the catalogue places the group
+     * entirely on other hosts.
+     */
     public boolean concernsHost() {
         CatalogueGroupRecord current = row;
         return current == null || current.concerns(host);
@@ -441,7 +457,10 @@ public final class ReplicaSlot {
         return view == null ? List.of() : view.configuration().voters();
     }
 
-    /** Returns the facts about this replica that a recovery needs. */
+    /**
+     * Returns the information about this replica that is needed to recover a group that has lost its majority. It
+     * includes the replica's term, last log entry and voters.
+     */
     public ReplicaRecoveryInfo facts() {
         CatalogueGroupRecord current = row;
         CatalogueReplicaRecord replica = replicaRow();
@@ -488,7 +507,7 @@ public final class ReplicaSlot {
         return deleted;
     }
 
-    /** Returns whether the catalogue places a replica on this host that is neither arriving nor leaving. */
+    /** Returns whether the catalogue assigns a replica to this host, and that replica is not being moved or removed. */
     boolean isPlaced() {
         CatalogueGroupRecord current = row;
         CatalogueReplicaRecord replica = replicaRow();

@@ -57,7 +57,10 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
         return warnings;
     }
 
-    /** Adds one warning for all replicas that meet a condition. It names the first replica and counts the others. */
+    /**
+     * Adds a single warning that covers all replicas that meet a condition. The warning names the first such replica,
+     * and says how many others there are.
+     */
     private void sumUp(
             Predicate<ReplicaStatusSample> condition,
             BiFunction<ReplicaStatusSample, Integer, String> text,

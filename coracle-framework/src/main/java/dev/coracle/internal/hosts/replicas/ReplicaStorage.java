@@ -13,7 +13,8 @@ import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The storage of a hosted replica, for one start. It stores no membership state, because the catalogue records that.
+ * The storage of a hosted replica. Each start of the replica uses a new instance. This class stores no membership
+ * state, because the catalogue of groups already does.
  */
 final class ReplicaStorage implements GroupStorage {
     private final SharedReplicaFiles host;
@@ -48,7 +49,10 @@ final class ReplicaStorage implements GroupStorage {
         return host.skipFiles(replica.key());
     }
 
-    /** Returns true, because every replica that stays in its group is meant to become a voter. */
+    /**
+     * Returns true, because a hosted replica is never a permanent learner. It is meant to become a voter unless it is
+     * being removed.
+     */
     @Override
     public boolean awaitsVote() {
         return true;

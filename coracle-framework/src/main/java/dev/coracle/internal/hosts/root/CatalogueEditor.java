@@ -74,8 +74,8 @@ public final class CatalogueEditor {
     }
 
     /**
-     * Runs a task on the worker after a delay. The task is dropped if the host stops, so each request must use
-     * {@link #bounded}.
+     * Runs a task on the worker thread after a delay. The task is dropped if the host stops. A request that depends on
+     * the task must therefore wrap its reply with {@link #bounded}, which fails the reply in that case.
      */
     public void schedule(Runnable task, long delayNanos) {
         worker.schedule(task, delayNanos);
@@ -109,7 +109,8 @@ public final class CatalogueEditor {
         if (root.hasStopped()) {
             reply.failed(root.notRunning());
         } else if (node == null) {
-            // Retry: the other initial hosts have not confirmed this host's ID yet.
+            // The root group's node starts only after the other initial hosts have confirmed this host's ID. Retry
+            // until then.
             retry(deadlineNanos, reply, root.notRunning());
         } else {
             Failure alone = ReplyCallbacks.failure(
@@ -131,8 +132,8 @@ public final class CatalogueEditor {
     }
 
     /**
-     * Collects the profiles of all hosts, and passes them to {@code next}. If {@code next} throws, the request is
-     * refused.
+     * Collects the placement information of all hosts, and passes it to {@code next}. If {@code next} throws,
+     * {@code reply} fails with a refusal.
      */
     void survey(Reply<?> reply, Consumer<HostPlacementInfoSet> next) {
         survey.ask(answers -> {

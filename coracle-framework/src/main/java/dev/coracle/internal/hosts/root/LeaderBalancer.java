@@ -12,7 +12,10 @@ import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Handles a request to balance leaders, by distributing it to the local groups and the other hosts. Thread-safe. */
+/**
+ * Spreads the groups' leaders evenly over the hosts on request. It forwards the request to this host's replicas and to
+ * the other hosts. Thread-safe.
+ */
 public final class LeaderBalancer {
     private final long host;
     private final GroupCatalogue catalogue;
@@ -42,8 +45,8 @@ public final class LeaderBalancer {
     }
 
     /**
-     * Spreads the leaders of all groups evenly over the hosts that keep up. Replies with the number of leaders that
-     * moved.
+     * Spreads the leaders of all groups evenly over the hosts that are not lagging. Completes {@code reply} with the
+     * number of groups whose leader changed.
      */
     public void balance(long deadlineNanos, Reply<Integer> reply) {
         List<Long> others = catalogue.state().hasAssignments()
@@ -64,8 +67,8 @@ public final class LeaderBalancer {
     }
 
     /**
-     * Balances the leadership of the groups that this host leads, among those that run on only some hosts. Another host
-     * calls this method as part of balancing the whole cluster.
+     * Performs this host's part of balancing the cluster's leaders, at the request of another host. It covers the
+     * groups that this host leads and that run on a subset of the hosts.
      */
     public void balanceOwn(long deadlineNanos, Reply<Integer> reply) {
         List<HostedMembershipProtocol> own = protocols.stream()

@@ -18,9 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 
 /**
- * Collects the replica reports of several hosts, using a call that all releases support. Thread-safe.
+ * Asks several hosts for the status of their replicas. It uses an RPC that all Coracle releases support. Thread-safe.
  *
- * @param own supplies this host's reports by the given deadline
+ * @param own given a deadline, returns the status reports of this host's own replicas
  */
 public record ReplicaReportCollector(
         long host,

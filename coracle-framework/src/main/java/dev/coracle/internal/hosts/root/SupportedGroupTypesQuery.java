@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Asks the root group's voters which group types they have. Those voters are all initial members of a new group, so it
- * can elect a leader only if a majority of them has its type.
+ * Asks the root group's voting hosts which group types they support. Each of these hosts is an initial member of a new
+ * group. The new group can therefore elect a leader only if a majority of these hosts supports the group's type.
  */
 public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     /**
@@ -43,7 +43,7 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
             return types.values().stream().filter(known -> known.contains(type)).count() > voters.size() / 2;
         }
 
-        /** Returns the voters that responded and do not have the type. */
+        /** Returns the voters that have responded and do not support the given group type. */
         List<Long> lacking(String type) {
             return voters.stream()
                     .filter(voter -> !types.getOrDefault(voter, Set.of(type)).contains(type))
@@ -93,10 +93,11 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     }
 
     /**
-     * Asks the voters for their types. The future completes on the worker when a majority has all wanted types, or all
-     * voters have responded or failed. Called on the worker.
+     * Asks the voters which group types they support. The future completes when each wanted type is supported by a
+     * majority, or when every call has succeeded or failed. This method is called on the worker thread, and the future
+     * completes on that thread.
      *
-     * @param wanted the types to look for, all of which this host has
+     * @param wanted the group types to look for, all of which this host supports
      */
     private CompletableFuture<Answers> ask(List<Long> voters, Set<String> wanted) {
         CompletableFuture<Answers> result = new CompletableFuture<>();
@@ -128,9 +129,9 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     }
 
     /**
-     * Returns whether a group's status proves that the reporting host has the group's type. Being listed is no proof,
-     * because a host also lists groups whose type it lacks. A group without a cluster ID is proof, because only a host
-     * that declares a group lists it before it exists.
+     * Returns whether a group's status proves that the reporting host supports the group's type. The mere presence of a
+     * status is no proof, because a host also reports groups whose type it lacks. A status without a cluster ID is
+     * proof: the group does not exist yet, so the host can know it only from its own declaration.
      */
     private static boolean provesType(GroupStatus group) {
         return group.clusterId() == 0

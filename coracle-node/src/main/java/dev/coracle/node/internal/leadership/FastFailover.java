@@ -98,9 +98,9 @@ public final class FastFailover {
     }
 
     /**
-     * Cancels the early election, because a message from the leader shows that the leader is alive. If the message
-     * arrives shortly after the refused connection, the election is only postponed: the leader may have sent the
-     * message just before it died.
+     * Handles a message from the leader, which normally shows that the leader is alive and so cancels the early
+     * election. If the message arrives shortly after the leader's port refused a connection, the election is only
+     * postponed. The leader may have sent such a message just before it crashed.
      */
     public void leaderHeard(long nowNanos) {
         if (state == State.AWAITING_SILENCE && nowNanos - refusedNanos < MAX_LATE_SLOTS * slotNanos) {

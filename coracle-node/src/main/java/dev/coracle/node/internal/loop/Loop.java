@@ -98,8 +98,9 @@ public final class Loop extends NodeAgent {
     private final long tickNanos;
 
     /**
-     * Whether {@code maxPendingBytes} exceeds {@code maxProposalBytes} by at least 1 MiB. If so, a few small finished
-     * requests can be released late without blocking a proposal of the maximum size.
+     * Whether {@code maxPendingBytes} exceeds {@code maxProposalBytes} by at least 1 MiB. If so, a few small requests
+     * may keep counting toward {@code maxPendingBytes} for a while after they finish. A proposal of the maximum size
+     * still fits.
      */
     private final boolean hasSpareBytes;
 
@@ -340,8 +341,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Runs the event loop on the calling thread if no other thread is running it. Otherwise it ensures that the other
-     * thread checks for work again.
+     * Runs the event loop on the calling thread. If another thread is already running the loop, this method instead
+     * makes that thread check for new work once more.
      */
     public void help() {
         help.run();
@@ -349,8 +350,9 @@ public final class Loop extends NodeAgent {
 
     @Override
     protected int turn(long nowNanos) {
-        // While the queue of disk writes is full, the Raft core's output cannot be handled, so the core gets no input
-        // either. The node acts like a paused process, and catches up on the ticks when it continues.
+        // While the queue of disk writes is full, the Raft core's output cannot be handled. The loop therefore gives
+        // the core no ticks or messages either, as if the process were paused. The missed ticks are delivered once the
+        // queue has room again.
         boolean room = writes.hasRoom();
         long tickBefore = ticks.now();
         long leaderBefore = nodeState.leader();
@@ -671,8 +673,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Releases the views of the state that a stopped node's state machine captured for snapshots but never wrote. This
-     * runs application code, which may block.
+     * Closes the point-in-time views of the state machine that were captured for snapshots but never written. Called
+     * after the node has stopped. This method runs application code, and may therefore block.
      */
     public void closeViews() {
         ApplyWork done = applier.takeDone();

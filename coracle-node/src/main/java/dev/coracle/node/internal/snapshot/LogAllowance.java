@@ -27,7 +27,10 @@ public final class LogAllowance {
 
     private long bytes;
 
-    /** Creates the allowance. {@code spareBytes} tells how much the log can still grow, and must not block. */
+    /**
+     * Creates the log size limits for one node. {@code spareBytes} supplies the number of bytes by which the log can
+     * still grow on its disk, and must not block.
+     */
     public LogAllowance(NodeSettings settings, LongSupplier spareBytes) {
         this.maxBytes = settings.snapshotBytes;
         this.followsDisk = settings.budgets != null && !settings.snapshotBytesGiven;
@@ -43,12 +46,12 @@ public final class LogAllowance {
         }
     }
 
-    /** Returns how many bytes of entries may be kept although a snapshot covers them. */
+    /** Returns how many bytes of the log entries that the latest snapshot already covers may be kept. */
     long beforeSnapshot() {
         return bytes;
     }
 
-    /** Returns the size in bytes of the entries since the last snapshot at which the next snapshot is due. */
+    /** Returns how many bytes of log entries may follow the latest snapshot before a new snapshot is due. */
     long afterSnapshot() {
         return bytes == 0 ? MIN_BYTES : bytes;
     }

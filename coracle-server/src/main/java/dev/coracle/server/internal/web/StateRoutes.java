@@ -7,7 +7,7 @@ public interface StateRoutes {
     /** An empty set of routes, for a command that serves only the common member routes. */
     StateRoutes NONE = routes -> {};
 
-    /** Adds the routes. */
+    /** Registers the state machine's HTTP routes with the web server. */
     void addTo(RoutesConfig routes);
 
     /**
@@ -18,7 +18,7 @@ public interface StateRoutes {
         return "";
     }
 
-    /** The size of the largest body that a route reads. */
+    /** Returns the maximum size in bytes of a request body that any of these routes reads. */
     default int maxBodyBytes() {
         return 0;
     }

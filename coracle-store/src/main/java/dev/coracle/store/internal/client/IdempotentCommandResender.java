@@ -8,11 +8,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resends an idempotent command at intervals until one copy gets a response. The framework never retries a command
- * without a session, so a single copy would keep waiting for an unresponsive leader long after a new one was elected.
+ * Resends an idempotent command at intervals until one copy gets a response. The framework itself never retries a
+ * command that has no client session. A single copy could therefore keep waiting for an unresponsive leader long after
+ * a new leader was elected.
  *
- * <p>A process that is a member resends only if its term has changed or its latest copy has failed. Otherwise the
- * renewals of many leases would multiply just when the leader is slow.
+ * <p>If this process runs a member, it resends only after the term has changed or the latest copy has failed. Resending
+ * at every interval would multiply the lease renewals just when the leader is slow.
  */
 public final class IdempotentCommandResender {
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -23,7 +24,10 @@ public final class IdempotentCommandResender {
     private final long deadlineNanos;
     private final CompletableFuture<StoreResponse> outcome = new CompletableFuture<>();
 
-    /** The response to the most recently sent copy. No locking is needed, because the steps run one at a time. */
+    /**
+     * The response to the most recently sent copy of the command. No locking is needed, because the resender's
+     * callbacks never run concurrently.
+     */
     private CompletableFuture<?> latest = CompletableFuture.completedFuture(true);
 
     private long latestTerm;

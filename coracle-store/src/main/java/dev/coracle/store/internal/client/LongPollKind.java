@@ -23,7 +23,10 @@ public enum LongPollKind {
         this.places = places;
     }
 
-    /** Returns the number of slots that a member has for long polls of this kind. */
+    /**
+     * Returns a member's capacity for waiting long polls of this kind, in slots. A poll takes one slot, or more if its
+     * keys are long.
+     */
     public int places() {
         return places;
     }

@@ -28,7 +28,10 @@ public final class StoreCallTracer {
         return observer != null;
     }
 
-    /** Starts a call on the application's thread, and traces it until the returned future completes. */
+    /**
+     * Starts an asynchronous store call by running {@code begin} on the current thread. The call is traced until its
+     * future completes.
+     */
     public <T> CompletableFuture<T> of(RequestObserver.Kind kind, Supplier<CompletableFuture<T>> begin) {
         RequestObserver.Trace trace =
                 observer == null || TracedCall.current() != null ? null : observer.onStart(kind, GROUP);
@@ -38,7 +41,8 @@ public final class StoreCallTracer {
         TracedCall call = new TracedCall(trace);
         try {
             CompletableFuture<T> result = TracedCall.within(call, begin);
-            // Observe the inner future, so that the application's callbacks do not delay the end of the trace.
+            // If the result wraps an internal future, end the trace when that one completes. The wrapper also runs the
+            // application's callbacks, which could delay the end of the trace.
             scheduler.whenDone(
                     result instanceof StoreResultFuture<T> shown ? shown.outcome : result,
                     (value, failure) -> call.end(

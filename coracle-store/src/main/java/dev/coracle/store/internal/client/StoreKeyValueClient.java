@@ -43,7 +43,10 @@ public final class StoreKeyValueClient implements Keys {
         return new StoreKeyValueClient(requests, watches, true, requests.traces());
     }
 
-    /** Returns an instance for the built-in structures, whose futures complete on the store's own threads. */
+    /**
+     * Returns an instance for the store's built-in data structures, such as maps and counters. The futures of this
+     * instance complete on the store's internal threads.
+     */
     public static Keys forStructures(StoreRequestSender requests, WatchManager watches) {
         return new StoreKeyValueClient(requests, watches, false, requests.traces());
     }

@@ -33,8 +33,8 @@ final class LockQueueEntry {
     final ByteString waitingKey;
 
     /**
-     * Completes with the reason when the claim loses its place in the queue, because its lease was abandoned or the
-     * claim was withdrawn.
+     * Completes when this entry loses its place in the lock's queue, because the entry was withdrawn or its lease was
+     * abandoned. The value describes the reason.
      */
     final CompletableFuture<String> lost = new CompletableFuture<>();
 
@@ -44,8 +44,8 @@ final class LockQueueEntry {
     private final LockRequestThrottle deletes;
 
     /**
-     * Completes with whether the key was written to the store. It completes only when the write can no longer take
-     * effect late, or when the lease has been abandoned.
+     * Completes with true if this entry's key was written to the store, and with false otherwise. It completes only
+     * once no delayed write of the key can still be applied, or once the lease has been abandoned.
      */
     private final CompletableFuture<Boolean> placed = new CompletableFuture<>();
 
@@ -86,7 +86,10 @@ final class LockQueueEntry {
         return foundDeleted;
     }
 
-    /** Runs the transaction that puts the claim's key. The session retries it for up to the lease's TTL. */
+    /**
+     * Runs the transaction that writes this entry's key, and so adds the entry to the lock's queue. The transaction is
+     * retried for up to {@code ttl}, the lease's time to live.
+     */
     CompletableFuture<Result.Txn> place(Op.Txn txn, Duration ttl) {
         try {
             CompletableFuture<Result.Txn> result = new CompletableFuture<>();
@@ -117,7 +120,8 @@ final class LockQueueEntry {
             return;
         }
         if (StoreFailures.isUnknown(failure)) {
-            // Abandon the lease, because the put could still arrive after any attempt to delete the key.
+            // The put may still be applied later, even after a delete of its key. Abandon the lease, so that the key
+            // expires with it in any case.
             lease.abandon("the outcome of another attempt on its lease is unknown");
         } else if (StoreFailures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
             lease.abandon(ProcessLease.ENDED);
@@ -127,8 +131,8 @@ final class LockQueueEntry {
     }
 
     /**
-     * Deletes the claim's key. The future completes when the deletion is confirmed, or when the key is left to expire
-     * with the lease.
+     * Removes this entry from the lock's queue by deleting its key. The future completes when the deletion is
+     * confirmed, or when this process gives up and leaves the key to expire with its lease.
      */
     CompletableFuture<Boolean> withdraw() {
         if (withdrawing.compareAndSet(false, true)) {
@@ -150,14 +154,14 @@ final class LockQueueEntry {
                     ? requests.traces().of(RequestObserver.Kind.UNLOCK, this::withdraw)
                     : withdrawn;
         } finally {
-            // Withdraw even if tracing has run out of memory.
+            // Delete the key even if the tracing code above has thrown an OutOfMemoryError.
             var unused = withdraw();
         }
     }
 
     /**
-     * Deletes the claim's keys. Retries are safe, because no other claim ever has the same keys. The session resends
-     * the command if the leader changes.
+     * Deletes this entry's waiting key and holder key. Retrying is safe, because no other entry ever uses the same
+     * keys. If the leader changes, the client session resends the command.
      */
     private void delete() {
         if (!placed.join()) {
@@ -173,8 +177,8 @@ final class LockQueueEntry {
         scheduler.whenDone(
                 deletes.send(() -> requests.once(new Request.Write(Op.all(both)), requests.timeout())),
                 (reply, failure) -> {
-                    // Conclude that somebody else deleted the key only if the lease is still valid. Otherwise the lease
-                    // may have expired and taken the key with it.
+                    // If there was nothing to delete although the lease is still valid, somebody else has deleted the
+                    // key. If the lease is no longer valid, the key may simply have expired with it.
                     foundDeleted |=
                             failure == null && firstTry && deletedNothing((StoreResponse.Ran) reply) && lease.isValid();
                     if (failure == null || !lease.isValid()) {

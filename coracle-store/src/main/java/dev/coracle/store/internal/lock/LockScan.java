@@ -14,8 +14,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans the store's keys for locks, since there is no index of them. It skips the remaining keys of each lock that it
- * finds, and all maps and counters. The reads run one at a time, so no locking is needed.
+ * Finds locks by scanning the store's keys, because the store has no index of locks. Once the scan has found a lock, it
+ * skips that lock's remaining keys. It also skips the keys of maps and counters. The scan's reads run one at a time, so
+ * this class needs no synchronization.
  */
 final class LockScan {
     private static final int KEYS_PER_READ = 1000;

@@ -19,22 +19,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * The admission rule of a semaphore. Waiters queue as they do for a lock. Only the first waiter watches the holders,
- * and when a permit is free, it exchanges its waiting key for a holder's key. A handover therefore takes a constant
- * number of requests, however long the queue is. If several permits are free, the first waiter also exchanges the keys
- * of the waiters behind it.
+ * Decides when a semaphore's waiters get their permits. Waiters queue as they do for a lock, each with a key in the
+ * store. Only the first waiter watches the holders. When a permit is free, that waiter replaces its waiting key with a
+ * holder's key. Passing on a permit therefore takes a constant number of requests, however long the queue is. If
+ * several permits are free, the first waiter also replaces the keys of the waiters behind it.
  *
- * <p>Invariant: a claim is admitted only if the number of older claims that still exist is less than the number of
- * permits. That number never rises, so it need not be checked again when the keys are exchanged.
+ * <p>Invariant: a waiter gets a permit only if there are fewer older holders and waiters than permits. The count of
+ * older holders and waiters never rises, so it need not be checked again when the keys are replaced.
  *
- * <p>The number of permits is part of each key. Checking that two key ranges are empty then shows that all users agree
- * on the number, whereas comparing values would scan the whole queue.
+ * <p>Each key contains the number of permits that its creator assumes. To verify that all users assume the same number,
+ * it is enough to check that the key ranges for lower and higher numbers are empty. Storing the number in the values
+ * would require a scan of the whole queue.
  */
 final class SemaphoreGrantPolicy implements LockGrantPolicy {
     /**
-     * The value of a waiter's key that allows another waiter to grant it a permit, by replacing that key with a
-     * holder's key. Older versions leave the value empty, because they would treat the removal of their waiting key as
-     * losing their place in the queue.
+     * The value that a waiter stores under its key to say that another waiter may grant it a permit. The other waiter
+     * does so by replacing that key with a holder's key. Older versions store an empty value instead, because they
+     * would mistake the replacement for losing their place in the queue.
      */
     static final ByteString EXCHANGEABLE = ByteString.copyFromUtf8("1");
 
@@ -219,7 +220,8 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
                 } else if (room == 1) {
                     take();
                 } else {
-                    // The range includes the waiter's own key, so that the poll also ends when the waiter leaves.
+                    // The polled range includes this waiter's own key, so the poll also ends if this waiter leaves the
+                    // queue.
                     Request.Cursor next = new Request.Cursor(claim.lease.clusterId, result.revision() + 1, 0);
                     step(requests.polls().poll(new Request.AwaitChanges(agreeing, next)), changes -> awaitRoom());
                 }
@@ -227,8 +229,8 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
         }
 
         /**
-         * Grants permits to this waiter and to those behind it, up to the given total. The waiters are listed only now,
-         * in a separate read, because listing them scans the whole queue.
+         * Grants permits to this waiter and to the waiters behind it, at most {@code room} permits in total. Listing
+         * the waiters scans the whole queue, so it is done in a separate read, and only when several permits are free.
          */
         private void takeWithOthers(long room) {
             Op.Get oldest =
@@ -264,8 +266,8 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
                 } else if (ran.result().succeeded()) {
                     stillWaiting.accept(ran.result());
                 } else {
-                    // The waiting key is gone, so check for a holder's key. Another waiter, or an earlier attempt whose
-                    // response was lost, may have created it.
+                    // The waiting key is gone, so check whether it was replaced with a holder's key. Another waiter may
+                    // have done that, or an earlier request of this waiter whose response was lost.
                     token.complete(((Result.Get) ran.result().results().get(0))
                             .first()
                             .map(held -> OptionalLong.of(held.createRevision()))

@@ -20,9 +20,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Routes the queries of a process that runs a member: to the local state while the member keeps up, and otherwise to
- * the leader. A member whose disk hangs or is full still forwards lease renewals, so its process could otherwise block
- * a lock without ever learning that it is first in the queue. Thread-safe.
+ * Routes the queries of a process that runs a member. Queries go to the member's local state unless the member is
+ * lagging, in which case they go to the leader. Thread-safe.
+ *
+ * <p>The fallback matters if the member's disk hangs or is full. The member's state then stops changing, so the process
+ * would never see that it has been granted a lock. It would still renew its lease, and so would block the lock for
+ * everyone.
  */
 final class LocalQueryRouter {
     private static final Logger LOG = LoggerFactory.getLogger(StoreLogging.NAME);
@@ -63,7 +66,7 @@ final class LocalQueryRouter {
         this.world = world;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The inner future is composed.
+    @SuppressWarnings("FutureReturnValueIgnored") // The nested future is not ignored, but chained into the result.
     CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
         if (behind) {
             return raft.query(question, timeout);
@@ -110,7 +113,7 @@ final class LocalQueryRouter {
 
     @SuppressWarnings("CollectionUndefinedEquality") // The futures are deliberately compared by identity.
     private void forget(CompletableFuture<StoreResponse> answer) {
-        // Cancel the poll, so that it no longer counts toward the member's limit on waiting polls.
+        // Cancel the long poll, so that it no longer counts toward the member's limit on waiting long polls.
         answer.cancel(false);
         synchronized (polls) {
             polls.remove(answer);
@@ -118,8 +121,8 @@ final class LocalQueryRouter {
     }
 
     /**
-     * Moves the completion of a query to another thread, so that the caller's steps do not delay the worker that serves
-     * all queries.
+     * Returns a future that completes like {@code answer}, but on another thread. The caller's callbacks then cannot
+     * delay the worker thread that serves all queries.
      */
     private CompletableFuture<StoreResponse> offTheWorker(CompletableFuture<StoreResponse> answer) {
         return answer.isDone()
@@ -128,7 +131,7 @@ final class LocalQueryRouter {
                         (reply, failure) -> {}, world.threads().dependents());
     }
 
-    /** Returns whether the last probe found the member lagging, and requests a new probe. */
+    /** Returns whether the member was lagging behind the leader at the last check, and requests a new check. */
     boolean isBehind() {
         doubted = true;
         return behind;
@@ -138,12 +141,14 @@ final class LocalQueryRouter {
     void tick(long nowNanos) {
         Probe last = probe;
         if (last != null) {
-            // Give up on a probe that stays pending far beyond its timeout, which an error in the framework can cause.
+            // A bug or error in the framework could leave the probe read pending forever. Stop waiting for it after
+            // three times its timeout.
             long waitNanos = last.read.isDone() ? PROBE_INTERVAL_NANOS : 3 * PATIENCE.toNanos();
             if (nowNanos - last.sentNanos < waitNanos) {
                 return;
             }
-            // Ignore a failure during an election, and on the leader, which has no other member to fall back on.
+            // A failed probe read does not mean that this member is lagging if an election took place meanwhile. It is
+            // also ignored on the leader, which has no other member to send its queries to.
             boolean failed = last.read.isCompletedExceptionally() && !raft.isLeader();
             setBehind(failed
                     && (behind || (raft.term() == last.term && raft.leader().isPresent())));

@@ -64,8 +64,8 @@ record StoreCapacityUsage(StoreState state, @Nullable HeapBudget tightest, boole
         if (tightest.usedBytes(state) >= NEARLY * tightest.limitBytes()) {
             warnings.add((isHeapFull() ? StoreRefusalPhrase.FULL.words() : NEARLY_FULL) + ofHeap(tightest, state));
         } else if (limit != StoreLimits.DEFAULTS.liveBytes() && limit > tightest.limitBytes()) {
-            // A heap that is too small for the default size limit is only logged, and is not reported as a warning,
-            // because a small store on a small heap is fine.
+            // Warn only if a size limit other than the default is too large for the heap. If the default limit is too
+            // large, that is only logged, because a small store on a small heap is fine.
             warnings.add(ofLimit(tightest, limit));
         }
         return warnings;

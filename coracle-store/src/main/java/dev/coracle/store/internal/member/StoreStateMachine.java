@@ -36,8 +36,8 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     private final HeapAdmissionGate gate;
 
     /**
-     * The latest state. The applier thread sets this field after it has updated the waiting queries, so that they
-     * already know the cluster ID when the store becomes ready.
+     * The latest state of the store. The applier thread passes each new state to the waiting queries before it sets
+     * this field. Those queries therefore already know the cluster ID when this field makes the store ready.
      */
     private volatile StoreState state = StoreState.empty();
 
@@ -67,7 +67,10 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
                 .callbackExecutor(Runnable::run);
     }
 
-    /** Enables requests. They are served once the state has the given cluster ID. */
+    /**
+     * Sets the cluster ID and the query handler once the member has started. The store serves requests as soon as its
+     * replicated state has the same cluster ID.
+     */
     void open(long cluster, StoreQueryHandler answers) {
         questions = answers;
         clusterId = cluster;
@@ -116,9 +119,9 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     }
 
     /**
-     * Returns whether the state has this cluster's ID, so that requests can be served. A cluster that was restored from
-     * a backup is not ready until it has applied a {@link Request.Begin}, because it would otherwise reuse revision
-     * numbers.
+     * Returns whether the store can serve requests, which requires that the replicated state has this cluster's ID.
+     * After a restore from a backup, the state has the old cluster's ID until a {@link Request.Begin} is applied.
+     * Serving requests before that would reuse the old cluster's revision numbers.
      */
     public boolean isReady() {
         long cluster = clusterId;
@@ -141,8 +144,9 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     }
 
     /**
-     * Returns the request to apply for a log entry that may have fields unknown to this version. A leader with an older
-     * log format accepts such a request and ignores the unknown fields, so every other member must ignore them too.
+     * Returns the request to apply for a log entry. If the request has fields that this version does not know, the
+     * result depends on the entry's format level. In an older format the fields are dropped, because the leader that
+     * accepted the request ignored them too. In a newer format this method throws.
      */
     private static Request applicable(Request request, EntryInfo entry) {
         if (!(request instanceof Request.Partial partial)) {

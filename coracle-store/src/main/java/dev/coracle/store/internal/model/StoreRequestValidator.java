@@ -165,8 +165,8 @@ public final class StoreRequestValidator {
     }
 
     /**
-     * Collects the keys that an operation may write, and refuses a transaction that puts a key and also writes it
-     * elsewhere.
+     * Returns the keys that an operation may write. Throws if one operation of a transaction puts a key that another
+     * operation in the same branch also writes.
      */
     private static Writes writesOf(Op op) {
         Writes all = Writes.none();

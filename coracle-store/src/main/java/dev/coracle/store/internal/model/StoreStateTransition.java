@@ -46,7 +46,7 @@ public final class StoreStateTransition {
         return events;
     }
 
-    /** Returns the IDs of the leases whose time was updated, or that have ended. */
+    /** Returns the IDs of the leases that the command has ended, or whose remaining time it has set. */
     public List<Long> timedLeases() {
         return timedLeases;
     }
@@ -93,8 +93,8 @@ public final class StoreStateTransition {
     }
 
     /**
-     * Concatenates two lists, reusing one of them. Most commands make only one state change, so that the first list is
-     * empty and nothing is copied.
+     * Concatenates two lists by appending to {@code earlier}, or returns {@code next} itself if {@code earlier} is
+     * empty. The second case copies nothing and is the common one, because most commands change the state only once.
      */
     private static <T> List<T> joined(List<T> earlier, List<T> next) {
         if (earlier.isEmpty()) {
@@ -113,8 +113,9 @@ public final class StoreStateTransition {
 
     private void age(Request.Aging aging) {
         LeaseState lease = state.leases().get(aging.id());
-        // Ignore the elapsed time if the lease has had a later command. A deposed leader's command may be applied after
-        // a renewal that this leader had not seen.
+        // This command reports how much of the lease's time has passed. Ignore it if the lease has changed since the
+        // leader measured that time. A former leader's report can be applied after a renewal that the former leader
+        // never saw.
         if (lease == null || lease.stamp() != aging.stamp() || aging.passedMillis() <= 0) {
             return;
         }

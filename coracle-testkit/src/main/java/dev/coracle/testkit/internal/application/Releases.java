@@ -35,8 +35,8 @@ public final class Releases {
     private int requests;
 
     /**
-     * The highest application version that any applied command has required. The cluster already supports this version,
-     * so further commands that require it must succeed whenever a majority is healthy.
+     * The highest application version that any applied command has required. The cluster has thus been upgraded to this
+     * version, so later commands that require it must succeed whenever a majority is healthy.
      */
     private int used;
 
@@ -68,8 +68,8 @@ public final class Releases {
     }
 
     /**
-     * Releases a new application version. Each member is upgraded when it next starts. The version number rises only if
-     * an applied command has already required the previous release.
+     * Simulates the release of a new application version, which each member runs from its next start on. If no applied
+     * command has required the previously released version yet, that version number is reused.
      *
      * @param withLevel whether commands of the new version, and of later versions, also need the Coracle feature level
      *     {@link #LEVEL}
@@ -97,7 +97,10 @@ public final class Releases {
         previousVersion = false;
     }
 
-    /** Chooses, records and returns the application version for a member that starts on a host. */
+    /**
+     * Returns the application version that a member starting on the given host is to run, and records it as that host's
+     * version.
+     */
     public int install(Host host) {
         int version = previousVersion ? newest - 1 : newest;
         running.put(host, version);
@@ -118,7 +121,10 @@ public final class Releases {
         return ++requests;
     }
 
-    /** Decides which application version a new request needs. */
+    /**
+     * Chooses and records the application version that the request with the given number requires. {@code ofClient} is
+     * true for a request of a simulated client.
+     */
     void assign(int request, boolean ofClient) {
         needs.put(request, newCommands || (ofClient && request % EARLY_COMMANDS == 0) ? newest : used);
     }

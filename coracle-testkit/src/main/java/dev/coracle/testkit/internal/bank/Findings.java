@@ -10,11 +10,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the bank's permanent invariant violations. Guarded by the {@link Audit}.
+ * Collects the invariant violations of the simulated bank that cannot resolve themselves later. Guarded by the
+ * {@link Audit}.
  *
- * <p>During a trial deployment of a deliberately faulty release, violations that concern payments are held back. A
- * group that the faulty release has led reports a warning, and the payments that this group booked during the trial are
- * then excluded from the audit.
+ * <p>While a deliberately faulty release is deployed, violations that concern payments are not reported yet. A group
+ * reports a warning if its leader has run the faulty release. The payments that such a group booked during that
+ * deployment are then excluded from the audit.
  */
 final class Findings {
     private record Finding(@Nullable Payment payment, String text) {}
@@ -22,11 +23,15 @@ final class Findings {
     private final List<Finding> all = new ArrayList<>();
     private final Set<Payment> excused = new HashSet<>();
 
-    /** The journal lines whose events and messages are allowed to be lost. Duplicates are still violations. */
+    /**
+     * The bookings for which the audit tolerates a lost event or message. A duplicate event or message is still a
+     * violation.
+     */
     private final Set<Booking> mayBeLost = new HashSet<>();
 
     /**
-     * The payments that each group has booked during the trial of a faulty release; null if no trial is in progress.
+     * The payments booked while a deliberately faulty release is deployed, by group name. Null while no such release is
+     * deployed.
      */
     private @Nullable Map<String, Set<Payment>> tried;
 
@@ -59,7 +64,7 @@ final class Findings {
         tried = null;
     }
 
-    /** Excludes the payment of a journal line from the audit. */
+    /** Excludes the payment that the given booking belongs to from the audit. */
     void excuse(Booking line) {
         excused.add(line.payment());
     }
@@ -68,7 +73,10 @@ final class Findings {
         return excused.contains(line.payment());
     }
 
-    /** Allows the event of a line, and the settlement of a debit, to be missing. All other checks still apply. */
+    /**
+     * Makes the audit tolerate a missing event for the given booking. If the booking is a debit, its credit or refund
+     * may be missing too. All other checks still apply.
+     */
     void excuseLoss(Booking line) {
         mayBeLost.add(line);
     }

@@ -11,17 +11,23 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Checks that each debit has exactly one credit or refund, unless a loss was reported for that debit. Guarded by the
- * {@link Audit}.
+ * Checks that each debit is matched by exactly one credit or refund. A debit is exempt if Coracle has reported that its
+ * message may have been lost. Guarded by the {@link Audit}.
  */
 final class Transfers {
     private final Ledger ledger;
     private final Findings findings;
 
-    /** The debits whose messages fall within a reported gap in the messages between two groups. */
+    /**
+     * The debits that the audit skips, because Coracle has reported missing messages between the paying group and the
+     * receiving group.
+     */
     private final Set<Booking> inGaps = new HashSet<>();
 
-    /** The debits whose refund messages may be among the messages that a group's deletion reported as dropped. */
+    /**
+     * The debits whose refund may have been lost, because the receiving group was deleted while it still had
+     * undelivered messages.
+     */
     private final Set<Booking> droppedReturns = new HashSet<>();
 
     Transfers(Ledger ledger, Findings findings) {
@@ -30,8 +36,9 @@ final class Transfers {
     }
 
     /**
-     * Records a reported gap in the messages from {@code sender} to {@code recipient}. The gap covers the unsettled
-     * payments in that direction, and the returns of payments that went the opposite way.
+     * Records Coracle's report that messages from {@code sender} to {@code recipient} are missing. This may affect
+     * unfinished payments from the sender to the recipient. It may also affect payments in the opposite direction,
+     * because the sender may have been returning them.
      */
     void onGap(String sender, String recipient) {
         Set<Booking> present = presentLines();
@@ -54,8 +61,8 @@ final class Transfers {
     }
 
     /**
-     * Records that deleting {@code group} dropped its outgoing messages, which may include the returns of payments that
-     * it had received.
+     * Records that undelivered messages of {@code group} were dropped when the group was deleted. Those messages may
+     * have been returning payments to the groups that had sent them.
      */
     void onMessagesDropped(String group, Predicate<String> isAddressee) {
         Set<Booking> present = presentLines();
@@ -101,15 +108,15 @@ final class Transfers {
                             .anyMatch(line ->
                                     !line.isRefund() && (ledger.isOfClosedAccount(line) || ledger.wasDeleted(line)));
         }
-        // A debit normally has one settlement. It may have both a doubtful refund and a credit if the recipient applied
-        // the payment, was deleted, and was then restored.
+        // A debit normally has exactly one credit or refund. It can have both if the recipient credited the payment,
+        // was deleted, and was then restored. The deletion causes a refund that is marked as doubtful.
         return now.size() == 1
                 || (now.size() == 2
                         && now.stream().anyMatch(line -> line.kind() == Booking.Kind.DOUBTFUL_REFUND)
                         && now.stream().anyMatch(line -> !line.isRefund() && !ledger.isCurrent(ledger.authorOf(line))));
     }
 
-    /** Returns the debits of a deleted group whose payments were never delivered. */
+    /** Returns the debits that a deleted group had booked, but whose payments never reached their recipients. */
     List<Booking> unsent(Life life) {
         Map<Booking, List<Booking>> settlements = settlements();
         return life.journal.stream()
@@ -127,8 +134,9 @@ final class Transfers {
     }
 
     /**
-     * Returns each debit that was ever booked, with all its credits and refunds. Omits refunds that a restored copy of
-     * a group booked for debits inherited from the original.
+     * Returns a map from each debit that was ever booked to its credits and refunds. A group that was restored under a
+     * new name inherits the original group's debits. The refunds that such a copy books for inherited debits are left
+     * out.
      */
     private Map<Booking, List<Booking>> settlements() {
         Map<Booking, List<Booking>> all = new LinkedHashMap<>();

@@ -64,7 +64,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     private static final Pattern FULL_DISK =
             Pattern.compile("(cannot grow|^cannot write \\S*cluster): (\\S*Exception: )?No space left");
 
-    /** What the simulation tracks about the group's member on one host. */
+    /** The simulation's record of this group's member on one host. */
     private final class MemberState {
         private final Host host;
         private StateMachineChecker<C, R>.@Nullable CheckedMachine machine;
@@ -167,7 +167,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return states.get(host);
     }
 
-    /** Returns the wrapper through which the checkers see the new state machine of a member that starts. */
+    /**
+     * Wraps the state machine of a member that is starting, so that the invariant checkers can observe it. Returns the
+     * wrapper.
+     */
     StateMachine<C, R> observe(int host, StateMachine<C, R> own) {
         MemberState state = state(host);
         SimProcess process = processes.process(host);
@@ -275,7 +278,8 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     }
 
     /**
-     * Resets the recorded member IDs and logs after all disks were lost, so that a new cluster can replace this one.
+     * Discards everything that the Raft invariant checker has recorded about member IDs and logs. Called after all
+     * disks were lost, so that a new cluster can replace this one without causing violations.
      */
     void forgetMembers() {
         raftChecker = new RaftChecker(violations);
@@ -357,7 +361,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         atVoters = action;
     }
 
-    /** Returns the IDs of the members that became voters, and whose removal or demotion no member has seen. */
+    /**
+     * Returns the IDs of all members that have ever been voters, except those that some member has seen being removed
+     * or demoted.
+     */
     public List<Long> unremovedVoters() {
         return everVoted.stream().filter(id -> !lostVote.contains(id)).toList();
     }
@@ -413,15 +420,15 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     }
 
     /**
-     * Checks whether a host's start may still be blocked by its other groups. No client can write through the host
-     * until the start returns.
+     * Returns whether a host may still be starting because it is waiting for groups other than this one. Clients cannot
+     * write through a host until it has finished starting.
      */
     public boolean waitsForOtherGroups(int host) {
         return false;
     }
 
     /** Checks a member's invariants. Called each time that the member's process has run a task. */
-    @SuppressWarnings("ReferenceEquality") // A node publishes a new view only when something has changed.
+    @SuppressWarnings("ReferenceEquality") // Views are compared by identity: each change publishes a new one.
     void afterTurn(int host, SimProcess process) {
         RaftNode node = node(host);
         if (node == null) {

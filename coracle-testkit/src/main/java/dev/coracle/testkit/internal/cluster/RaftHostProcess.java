@@ -49,7 +49,9 @@ public final class RaftHostProcess {
         return root == null || !startedIds.contains(root.id());
     }
 
-    /** Records a Raft node that has started. The first node in a process belongs to the root group. */
+    /**
+     * Records a Raft node that has started in this process. The first node to start is always that of the root group.
+     */
     void onNode(String group, RaftNode node) {
         if (root == null) {
             root = node;

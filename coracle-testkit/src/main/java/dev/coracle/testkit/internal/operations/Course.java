@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs an application through rounds of administrative operations. In each round, several operators work concurrently
- * while clients send requests. The round then waits for the hosts to settle, and audits the application. Must be used
- * on a thread started by {@link Site#spawn}.
+ * Tests an application with rounds of administrative operations. In each round, several simulated operators act
+ * concurrently while clients send requests. At the end of a round, this class waits until the hosts are stable, and
+ * then checks the application's invariants. Must be used on a thread started by {@link Site#spawn}.
  */
 public final class Course implements AutoCloseable {
     private static final int OPERATORS = 3;

@@ -56,8 +56,8 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
     }
 
     /**
-     * Deletes a tenant that has returned a message, while the tenant's delivery acknowledgments to the sender are being
-     * lost. The deletion must not return the message a second time.
+     * Tests that deleting a group does not return a message to its sender twice. Sends the tenant group a message that
+     * it refuses and returns, while all of its delivery acknowledgments are dropped. Then deletes the tenant group.
      */
     private void deleteAfterReturn(String tenant, SplittableRandom random) {
         String sender = Groups.any(business.declaredGroups(), random);
@@ -71,8 +71,8 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
     }
 
     /**
-     * Deletes the deletable shards by the documented procedure and recreates them, while the other groups keep sending
-     * messages to them.
+     * Deletes and recreates the shard set that the application allows to be deleted, following the procedure in
+     * Coracle's documentation. The other groups keep sending messages to those shards meanwhile.
      */
     boolean replaceShards(SplittableRandom random) {
         List<String> shards = business.deletableShards();

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The operations that stop or damage a group's replicas and then repair them. The caller must have claimed the group.
- * Each operation returns whether it was performed.
+ * The test operations that stop or damage a group's replicas and then repair them. The caller must have reserved the
+ * group, so that no other operation uses it. Each operation returns whether it was performed.
  */
 record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
     /**
@@ -40,7 +40,8 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
     boolean recover(String group, SplittableRandom random) {
         List<Fleet.Sighting> replicas = soundReplicas(group, random);
         if (random.nextBoolean()) {
-            // Stop the future survivor for a while, so that it misses some acknowledged commands.
+            // Stop the replica that will survive, so that it misses some acknowledged commands before the other two are
+            // damaged.
             close(replicas.get(2));
             waiting.pause(random.nextInt(20));
         }
@@ -49,8 +50,9 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
     }
 
     /**
-     * Follows the documented procedure after a release changed the effects of logged commands: takes snapshots, and
-     * repairs each replica that still withholds its effects.
+     * Repairs a group after a new release has changed which events, messages or timers the logged commands produce.
+     * Replicas that detect such a change stop delivering them. As Coracle's documentation prescribes, this method takes
+     * snapshots on the other replicas and then repairs each affected replica.
      */
     void renew(String group, SplittableRandom random) {
         waiting.untilNone("renewing " + group, () -> {
@@ -65,7 +67,9 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
         });
     }
 
-    /** Tries once to repair a running replica that withholds its effects. */
+    /**
+     * Makes one attempt to repair a replica that is running but has stopped delivering its events, messages and timers.
+     */
     void replace(Fleet.Sighting replica) {
         String group = replica.status().name();
         waiting.attempt(
@@ -120,7 +124,10 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
         replicas.forEach(this::close);
     }
 
-    /** Applies the documented remedies until the group is healthy, and returns the operations that were needed. */
+    /**
+     * Restarts, repairs or recovers a group's replicas, as Coracle's documentation prescribes, until the group is
+     * healthy. Returns the kinds of operation that were needed.
+     */
     Set<Operation> mend(String group) {
         Set<Operation> done = EnumSet.noneOf(Operation.class);
         waiting.untilNone("mending " + group, () -> {

@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * Permanently disables the leader of a healthy cluster, and checks that the store's distributed locks soon work again
- * ({@link Invariant#LOCKS_FOLLOW_THE_LEADER}). This trial uses long lease TTLs and request timeouts, so that a client
- * cannot pass just by timing out and retrying.
+ * Permanently pauses, isolates or kills the leader of a healthy cluster, and checks that the store's distributed locks
+ * soon work again ({@link Invariant#LOCKS_FOLLOW_THE_LEADER}). Lease TTLs and request timeouts are long in this test,
+ * so that a client cannot pass just by timing out and retrying.
  */
 final class FailoverTrial {
     /**
@@ -50,9 +50,9 @@ final class FailoverTrial {
     }
 
     /**
-     * Disables the leader, and checks that the store's locks soon work again. Does nothing if there is no leader, or if
-     * the cluster is in joint consensus or has fewer than three voters. Also does nothing if {@code allowed} contains
-     * no fault that can disable a leader.
+     * Pauses, isolates or kills the leader, and checks that the store's locks soon work again. Does nothing if
+     * {@code allowed} contains none of these faults. Also does nothing if the cluster has no leader, is in joint
+     * consensus, or has fewer than three voters.
      */
     void run(Set<Fault> allowed) {
         List<Fault> faults = Stream.of(Fault.PAUSE, Fault.ISOLATE, Fault.KILL)

@@ -89,8 +89,8 @@ final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R
     }
 
     /**
-     * Sends this group a request that makes the application hang, throw or crash, and checks that the groups in
-     * {@code all} survive it.
+     * Sends this group a request that makes the application hang, throw or crash. Then checks that each group in
+     * {@code all} still accepts writes.
      */
     void harm(HostGateways gateways, Operator operator, List<GroupLoad<C, R, S>> all, SplittableRandom random) {
         List<AvailabilityCheck.Writer> writers =

@@ -61,7 +61,10 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             return openClient(true);
         }
 
-        /** Asks for a backup or a verification, waits for at most {@link #TIMEOUT}, and then closes its client. */
+        /**
+         * Opens a client and requests a backup, or a state verification if {@code backup} is false. Closes the client
+         * after waiting for at most {@link #TIMEOUT}.
+         */
         void pin(boolean backup);
     }
 
@@ -71,7 +74,10 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     private final Operator operator;
     private final Application<C, R, ?> application;
 
-    /** One writer for each group that the processes host. Every group must keep serving writes while a query hangs. */
+    /**
+     * One writer for each Raft group in the cluster. They are used to check that every group still accepts writes while
+     * a query hangs.
+     */
     private final List<AvailabilityCheck.Writer> writers;
 
     private final SplittableRandom random;
@@ -158,7 +164,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         processes.runUntil(() -> !hung.isEmpty(), TIMEOUT);
         CompletableFuture<?> behind = client.query(application.emptyQuery(host -> {}), TIMEOUT);
         if (random.nextBoolean()) {
-            // Sometimes make the leader step down while the hanging query is still undetected.
+            // In some runs, make the leader step down before it has noticed that the query hangs.
             long term = Objects.requireNonNull(cluster.node(leader)).view().term();
             cluster.onMember(leader, "Raft.stepDown/1", raft -> raft.stepDown(term));
         }

@@ -97,7 +97,10 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     private final int firstGroups;
     private final boolean sendsHarmfulRequest;
 
-    /** The replica placement trial. This field and {@code moves} are null if every group runs on all hosts. */
+    /**
+     * The test that moves replicas between hosts. This field and {@code moves} are null if every group runs on all
+     * hosts.
+     */
     private final @Nullable PlacementTrial placement;
 
     private final PlacementTrial.@Nullable Run moves;
@@ -277,7 +280,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             requireLeadersSpread();
         }
         steps.compareStates();
-        // A final scenario spends most of its time waiting, and takes longer than the whole fault phase of a small run.
+        // Run at most one final scenario, and only for some seeds. A scenario spends most of its time waiting, and
+        // takes longer than all the fault injection of a small run.
         SplittableRandom last = new SplittableRandom(~seed);
         if (moves != null) {
             moves.loseZone();
@@ -301,7 +305,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                     processes.time().compareTo(end) < 0,
                     "the last queries are not answered: " + cluster);
             processes.run(RunSteps.STEP);
-            // A replica verifies its checkpoint in the background, so it may find damage after it has caught up.
+            // Recover the cluster again in each iteration. A replica verifies its checkpoint in the background, so it
+            // may detect damage even after it has caught up.
             steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         }
         if (triesStaleName) {
@@ -327,8 +332,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
         if (moves != null) {
             moves.begin();
         }
-        // Wait only for the clients of the initial groups. Groups declared later may never be created while faults
-        // continue.
+        // Wait only for the clients of the groups that exist now. A group that is declared later may not get created
+        // for as long as faults are injected.
         List<GroupLoad<C, R, S>> first = List.copyOf(loads);
         if (!processes.runUntil(() -> !nemesis.isInTrial() && areDone(first), WorkloadRun.MAX_RUN_TIME)) {
             throw new Violation(Invariant.EVERY_REQUEST_ENDS, "the clients are not done: " + cluster, null);

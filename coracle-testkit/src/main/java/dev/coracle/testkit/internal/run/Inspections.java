@@ -88,7 +88,10 @@ final class Inspections<C, R extends @Nullable Object> {
         this.random = random;
     }
 
-    /** Starts making the random calls. The more groups are inspected, the less often each group is called. */
+    /**
+     * Starts making API calls at random times. The average pause between calls is proportional to {@code groups}, the
+     * number of groups that the run inspects.
+     */
     void begin(int groups) {
         processes.after(Duration.ofNanos(random.nextLong(2 * MEAN_PAUSE_NANOS * groups)), () -> {
             if (!over) {
@@ -235,8 +238,8 @@ final class Inspections<C, R extends @Nullable Object> {
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // The log index that a snapshot must reach even without a leader. It drops to 0 if the member's process ends,
-        // because a restarted member may have forgotten its latest commit index.
+        // The log index that the snapshot must cover even if there is no leader. This is the member's applied index, or
+        // 0 once its process has ended, because a restarted member may have forgotten its latest commit index.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = client == null ? 2 * random.nextInt(2) : random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {

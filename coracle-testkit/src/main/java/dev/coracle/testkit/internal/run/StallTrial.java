@@ -35,8 +35,8 @@ final class StallTrial {
     private static final Duration TTL = Duration.ofSeconds(2);
 
     /**
-     * The time limit for the trial's calls. It lets a process notice that its member lags behind, and then check the
-     * locks that it holds.
+     * The time limit for the store calls in this test. It is long enough for a process to notice that its member is
+     * lagging, and then to check whether it still holds its locks.
      */
     private static final Duration LIMIT = TTL.multipliedBy(2);
 
@@ -84,7 +84,8 @@ final class StallTrial {
         stall(processes.host(follower.getAsInt()), faults.get(random.nextInt(faults.size())));
         World.Threads threads = healthy.process().world().threads();
         users.start(healthy, "writes", store -> {
-            // Write more than fits in the current log segment, which even a full disk may still have space for.
+            // Write more than fits in the current log segment. Even on a full disk, the follower could still append to
+            // that segment, and so would not stall.
             threads.await(store.keys().put(Op.put("filler", "x".repeat(40_000))));
             threads.await(store.locks().free("freed", held.get(1).token()));
             threads.await(store.keys().put(Op.put("watched", "")));
@@ -104,8 +105,8 @@ final class StallTrial {
         users.start(stalled, "waits for an event", store -> {
             CompletableFuture<Boolean> heard = new CompletableFuture<>();
             Watch watch = store.keys().watch(Span.of("watched"), freed.token(), events -> heard.complete(true));
-            // With small heaps, the leader may drop the history that the member has missed. The watch must then be told
-            // so.
+            // With small heaps, the leader may already have compacted the events that the member has missed. In that
+            // case, accept a watch that fails with COMPACTED in place of the event.
             var unused = watch.ended().whenComplete((ended, failure) -> {
                 if (hasSmallHeaps && failure != null && StoreFailures.is(StoreException.Kind.COMPACTED, failure)) {
                     heard.complete(true);

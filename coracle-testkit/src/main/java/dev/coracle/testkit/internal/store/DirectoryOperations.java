@@ -24,7 +24,10 @@ import java.util.stream.Stream;
  * deliberately breaks mutual exclusion, so it is tested on separate locks.
  */
 final class DirectoryOperations {
-    /** The time limit of a lock directory call, in request timeouts. Such a call makes several requests in sequence. */
+    /**
+     * The time limit for one call of the {@code LockDirectory} API, as a multiple of the request timeout. Such a call
+     * makes several requests in sequence.
+     */
     private static final int TIMEOUTS = 20;
 
     private final UserContext context;
@@ -40,7 +43,10 @@ final class DirectoryOperations {
         return List.of(this::inspect, this::free);
     }
 
-    /** Checks that each listed lock shows its queue as it was at some moment of the call. */
+    /**
+     * Lists some locks, and checks each lock's reported holders and waiters. They must match the lock's real queue at
+     * some moment during the listing.
+     */
     private void inspect(User user, SplittableRandom random) throws InterruptedException {
         int from = user.journal.newest();
         List<LockState> locks = join(
@@ -129,8 +135,9 @@ final class DirectoryOperations {
     }
 
     /**
-     * Checks that the holder of a forcibly released lock notices the loss in time, as long as fast reads show that its
-     * process is connected. The limit is half the TTL, plus a quarter for clock drift and one lost read.
+     * Checks that the holder of a forcibly released lock notices the loss within three quarters of the lease's TTL. The
+     * store promises half the TTL, and the extra quarter allows for clock drift and one lost read. The check is
+     * abandoned if a test read is slow, because the holder's process may then be disconnected.
      */
     private void awaitLoss(User user, Hold hold, SplittableRandom random) throws InterruptedException {
         Duration ttl = rules.ttl();
@@ -150,7 +157,10 @@ final class DirectoryOperations {
         }
     }
 
-    /** Closes a hold, and returns the reason why the hold had been lost, or the empty string if it had not. */
+    /**
+     * Releases an acquired lock. If the lock had already been lost, returns the reason. Otherwise returns the empty
+     * string.
+     */
     private static String close(User user, Hold hold) throws InterruptedException {
         return user.call("Hold.close/0", User.UNLIMITED, () -> {
             try {

@@ -80,9 +80,9 @@ final class BundleConnection implements OutgoingCalls.Link {
     }
 
     /**
-     * Sends a request, or returns null if the connection no longer accepts requests. A simulated caller notices a
-     * closed port immediately, so a test's first request after a kill is refused and retried instead of having an
-     * unknown outcome.
+     * Sends a request, or returns null if the connection no longer accepts requests. In the simulation, a caller
+     * notices immediately that the peer's port has closed. The first request after the peer is killed is therefore
+     * never sent and can be retried, instead of having an unknown outcome.
      */
     @Nullable
     CompletableFuture<byte[]> call(CallRequest request, Duration timeout) {

@@ -17,8 +17,8 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's view of the network, which shares the {@link Endpoint} of its process. Only the root group, which bound
- * the port, controls the links to peers.
+ * The simulated network as one Raft group sees it. All groups in a process share that process's {@link Endpoint}. The
+ * root group opens the port, and is the only group that controls the connections to peers.
  */
 final class GroupNetwork implements Network {
     private static final int MAX_OFFERS = 200;
@@ -170,8 +170,8 @@ final class GroupNetwork implements Network {
     }
 
     /**
-     * Makes a remote call. {@code clusterId} is used only on a host: as on the real network, only hosts call peers with
-     * other cluster IDs.
+     * Makes a remote call. A standalone member ignores {@code clusterId}, as it does on the real network, because only
+     * multi-group hosts call peers under several cluster IDs.
      */
     @Override
     public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
@@ -257,8 +257,8 @@ final class GroupNetwork implements Network {
             }
             network.events().after(network.delay(), () -> {
                 Endpoint target = network.listening(address);
-                // A note is a small message between members that is not part of Raft. Notes share a connection with
-                // Raft messages, so a note also arrives only if the peer accepts that connection's handshake.
+                // A note is a small message between members that is not part of Raft. Notes use the same connection as
+                // Raft messages, so deliver the note only if the peer accepts that connection's handshake.
                 if (target != null
                         && !endpoint.isCutFrom(address)
                         && endpoint.shakeHands(target, endpoint.peerOf(to))) {

@@ -280,7 +280,7 @@ public final class Dialer {
                 .disableRetry()
                 .build();
         if (closed) {
-            // After closing, calls on a new channel must fail immediately too.
+            // This dialer is closed, so shut the new channel down to make its calls fail immediately.
             channel.shutdownNow();
         }
         return channel;

@@ -52,7 +52,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The kind of frame that carries a message of the call. */
     static final byte MESSAGE = 0;
 
-    /** The kind of each side's last frame. The client's is empty; the server's carries the call's status. */
+    /**
+     * The frame type that marks the last frame in each direction. The client's last frame is empty, and the server's
+     * contains the status of the call.
+     */
     static final byte END = 1;
 
     /** The kind of frame that carries the client's listening IP address, in 4 or 16 bytes. Older versions skip it. */
@@ -60,7 +63,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     private static final int HEADER_BYTES = 5;
 
-    /** The largest send buffer that is reused between frames. It holds a full bundle. */
+    /**
+     * The maximum size of a send buffer that is reused between frames. It is large enough for a full batch of requests
+     * (a bundle).
+     */
     private static final int MAX_REUSED_BYTES = 128 << 10;
 
     /** The largest receive buffer that is reused between frames. */
@@ -80,12 +86,16 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
 
     /** Receives the connection's events, on one thread at a time. */
     interface Receiver {
-        /** Delivers the next frame. Messages are delivered only as they are requested. */
+        /**
+         * Called with the next received frame. A message frame is passed on only after the receiver has asked for it by
+         * calling {@code request}.
+         */
         void onFrame(byte kind, byte[] bytes);
 
         /**
-         * Offers a message to the receiver without copying it. The buffer is reused after this method returns. If this
-         * method returns false, the message is delivered through {@link #onFrame} instead.
+         * Lets the receiver read a message directly from the connection's buffer, which avoids a copy. The buffer is
+         * valid only during this call. Returns false to decline, in which case the message is passed to
+         * {@link #onFrame} instead.
          */
         default boolean maybeRead(ByteBuffer message) {
             return false;
@@ -117,10 +127,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** A buffer that the receiver has returned for reuse from another thread. */
     private final AtomicReference<byte @Nullable []> recycled = new AtomicReference<>();
 
-    // Guarded by this.
+    // The send buffer, which is reused between frames. Guarded by this.
     private byte[] buffer = {};
 
-    /** The bytes sent before the socket is connected; null afterwards. */
+    /** Buffers the outgoing bytes until the socket is connected. Null once it is connected. */
     private @Nullable ByteBuf beforeConnect;
 
     private @Nullable SharedSocket socket;
@@ -131,7 +141,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Whether sending has ended. Written under the lock. */
     private volatile boolean closed;
 
-    // Used by the event loop only.
+    // The state of the frame that is being received. Accessed only by the event loop.
     private final byte[] header = new byte[HEADER_BYTES];
     private int headerBytes;
     private byte[] body = {};
@@ -163,7 +173,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         this.beforeConnect = beforeConnect;
     }
 
-    /** Creates the client side, not yet connected. */
+    /** Creates the client side of a connection whose socket is not connected yet. */
     static FrameConnection opening(Receiver receiver, byte[] preface, int maxFrameBytes) {
         return new FrameConnection(receiver, maxFrameBytes, Unpooled.buffer().writeBytes(preface));
     }
@@ -173,7 +183,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         return new FrameConnection(receiver, maxFrameBytes, null);
     }
 
-    /** Requests one more message. Thread-safe. */
+    /** Allows one more incoming message to be delivered to the receiver. Thread-safe. */
     void request() {
         requested.incrementAndGet();
         SharedSocket channel = awaitsDemand ? socket() : null;
@@ -280,8 +290,9 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Writes {@code size} bytes, which {@code content} puts into a buffer. Returns true if a remainder was queued for the
-     * event loop, which then releases the payload.
+     * Writes {@code size} bytes to the socket. {@code content} must put those bytes into the buffer that it is given.
+     * Returns true if some of the bytes had to be queued for the event loop to write. The event loop then also releases
+     * {@code payload}.
      */
     private boolean write(int size, Consumer<ByteBuffer> content, Payload payload) {
         // Write a large frame on a helper thread if needed. Large frames use Netty's pooled memory, which would leave
@@ -302,7 +313,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         }
         ByteBuf pooled = null;
         try {
-            // Write a large frame directly from pooled memory, which saves a copy and a large array.
+            // Encode a large frame into one of Netty's pooled direct buffers. This avoids a copy and the allocation of
+            // a large array.
             pooled = size > MAX_REUSED_BYTES ? channel.alloc().directBuffer(size, size) : null;
             ByteBuffer bytes = pooled == null ? reusedBuffer(size) : pooled.nioBuffer(0, size);
             content.accept(bytes);
@@ -447,7 +459,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Delivers the requested frames, and pauses reading while others remain undelivered. */
     private void deliver() {
         if (delivering) {
-            // A reentrant call from the receiver: the running loop delivers the next frame.
+            // The receiver has called back into this method. Return, because the loop in the outer call will deliver
+            // the next frame.
             return;
         }
         delivering = true;

@@ -22,7 +22,10 @@ import io.grpc.ServerCredentials;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The values of a {@code GrpcTransportConfig}, whose builder documents them. Not modified once built. */
+/**
+ * The settings of a gRPC transport. They are documented on the builder of {@code GrpcTransportConfig}, and are not
+ * modified after they have been built.
+ */
 public final class GrpcSettings extends TransportSettings {
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 100L << 20;
     public static final int DEFAULT_MAX_CALLS = 10_000;
@@ -92,7 +95,7 @@ public final class GrpcSettings extends TransportSettings {
         return host ? member & HOST_ID_MASK : member;
     }
 
-    /** The group that this node states in its handshakes, and expects in those of its peers. */
+    /** Returns the group ID that this node sends in its handshakes, and that it expects in its peers' handshakes. */
     public long handshakeGroup() {
         return host ? ALL_GROUPS : group;
     }

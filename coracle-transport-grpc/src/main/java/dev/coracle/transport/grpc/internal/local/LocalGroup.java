@@ -6,7 +6,10 @@ import dev.coracle.transport.grpc.internal.port.RequestShare;
 import dev.coracle.transport.grpc.internal.support.Logs;
 import org.jspecify.annotations.Nullable;
 
-/** The local member of one group, as the transport sees it. A group that is attached again gets a new instance. */
+/**
+ * The transport's record of one Raft group's member in this process. If a group is detached from the transport and
+ * attached again, it gets a new instance.
+ */
 public final class LocalGroup {
     /** The id of a host's root group, and of a single member's only group. */
     public static final long ROOT = 0;

@@ -69,9 +69,11 @@ public final class ProtocolDetector {
     /**
      * Creates a detector for one port.
      *
-     * @param tls TLS for frames; null on a plaintext port, or if the credentials cannot be read
+     * @param tls the TLS settings for connections that use Coracle's own framed protocol; null if the port is plaintext
+     *     or the credentials cannot be read
      * @param encrypted whether the port uses TLS
-     * @param framed the services offered in frames, if any; all prefaces have the same length
+     * @param framed the services that are available over the framed protocol, possibly none. Their connection prefaces
+     *     must all have the same length
      */
     public ProtocolDetector(
             EventLoopGroup eventLoops,
@@ -106,7 +108,8 @@ public final class ProtocolDetector {
                 if (caller != null) {
                     detect(this, caller);
                 }
-                // gRPC gets the connection later, once its protocol is known.
+                // Tell Netty that no connection was accepted. The detector hands the connection to gRPC later, if it
+                // turns out to use gRPC.
                 return 0;
             }
         };
@@ -220,12 +223,13 @@ public final class ProtocolDetector {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
-            // Usually a reset by a caller that no longer needs the connection. TlsGuard reports failures of TLS.
+            // Log only at debug level. The cause is usually a connection reset by a caller that no longer needs it, and
+            // TlsGuard already reports TLS failures.
             LOG.debug("closing a connection from {}: {}", channel.channel().remoteAddress(), cause.toString());
             ChannelFuture unused = channel.close();
         }
 
-        /** The service whose preface matches the bytes received so far, or null. */
+        /** Returns the service whose connection preface matches the bytes received so far, or null if there is none. */
         private @Nullable FramedService matchService(ByteBuf in, @Nullable SslHandler tlsHandler) {
             // A TLS port accepts frames only inside TLS.
             if ((tls == null) == (tlsHandler == null)) {
@@ -250,7 +254,7 @@ public final class ProtocolDetector {
                 ByteBuf consumed = Unpooled.copiedBuffer(in);
                 in.skipBytes(in.readableBytes());
                 if (tls != null && !framed.isEmpty() && FrameTls.isAnnouncedIn(consumed)) {
-                    // The decrypted bytes pass through this decoder again.
+                    // Insert a TLS handler before this decoder, which then runs again on the decrypted bytes.
                     SslHandler handler = tls.newServerHandler();
                     TlsGuard guard = new TlsGuard(
                             handler, tls.revocable, tlsLogger(channel.channel().remoteAddress()));
@@ -266,8 +270,8 @@ public final class ProtocolDetector {
                     caller.place().spoke();
                     if (matchesPrefix(in, FrameConnection.CALLS)
                             && !caller.place().admitClient(false)) {
-                        // Close the connection. The caller then falls back to gRPC, for which it may already have an
-                        // accepted connection.
+                        // No more client connections are admitted, so close this one. The caller then falls back to
+                        // gRPC, and may already have a gRPC connection that was admitted.
                         in.skipBytes(in.readableBytes());
                         ChannelFuture unused = channel.close();
                         return;

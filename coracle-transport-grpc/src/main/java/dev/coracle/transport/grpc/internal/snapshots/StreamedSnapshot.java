@@ -105,7 +105,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         call.sendMessage(Payload.of(
                 new SnapshotHead.Format(config.messageCodec()),
                 new SnapshotHead(identity.handshakeWith(node()), message, from.size(), group.id)));
-        // Only now may other threads cancel the call: gRPC's calls are not thread-safe while they start.
+        // Make the attempt visible to other threads only now. They may cancel the call, which is not safe while a gRPC
+        // call is still starting.
         current = attempt;
         String reason = cancelReason();
         if (reason != null) {
@@ -149,8 +150,9 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     }
 
     /**
-     * Records that a connection made progress in verifying the receiver's partial data before it ended. The next
-     * connection continues the verification.
+     * Resets the count of attempts without progress. Called if a connection ended while the snapshot data that the
+     * receiver already has was being checksummed, and that work had advanced. The next connection continues the
+     * checksum from there.
      */
     private synchronized void onCheckAdvanced() {
         attemptsWithoutProgress = 0;
@@ -166,7 +168,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                 cancelResumeTimer();
             }
             if (status.getCode() == Status.Code.INTERNAL) {
-                // The receiver could not store the snapshot.
+                // The status INTERNAL means that the receiver could not store the snapshot.
                 endAfterPause(failure);
             } else {
                 end(failure);
@@ -247,10 +249,13 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private boolean complete;
         private boolean closed;
 
-        /** Set when the watchdog cancels this attempt. The transfer may still be retried. */
+        /**
+         * The reason why the watchdog canceled this attempt for lack of progress, or null if it has not. The transfer
+         * may still be retried.
+         */
         private volatile @Nullable String stallReason;
 
-        /** Whether the next chunk is waiting for the throttle. */
+        /** Whether sending is paused until the bandwidth limiter allows the next chunk. */
         private boolean awaitingPermit;
 
         private boolean hasPermit;
@@ -409,7 +414,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                 call.sendMessage(
                         Payload.of(SnapshotChunk.CODEC, SnapshotChunk.end(source.position(), source.checksum())));
                 call.halfClose();
-                // Allow extra time for the receiver's sync.
+                // All data has been sent. Restart the watchdog with a longer timeout, because the receiver now syncs
+                // the snapshot to disk.
                 watchdog.stop();
                 watchdog = newWatchdog(SlowDisk.allowFor(source.size(), config.snapshotStallTimeout));
             }

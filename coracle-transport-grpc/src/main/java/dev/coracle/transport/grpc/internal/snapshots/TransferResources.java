@@ -5,8 +5,9 @@ import dev.coracle.transport.grpc.internal.support.Throttle;
 import java.util.concurrent.Executor;
 
 /**
- * The threads and the bandwidth that the snapshot transfers of one direction share.
+ * The threads and the bandwidth limit for snapshot transfers. All outgoing transfers share one instance, and all
+ * incoming transfers share another.
  *
- * @param disk the threads that may block on the disk
+ * @param disk the executor for tasks that may block on disk I/O
  */
 public record TransferResources(Executor disk, Scheduler scheduler, Throttle throttle) {}

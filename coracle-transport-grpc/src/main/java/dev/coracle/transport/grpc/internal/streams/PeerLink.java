@@ -36,7 +36,10 @@ public abstract class PeerLink {
 
     private static final int MAX_REASONS = 10;
 
-    /** Why the peer is unreachable. It sets the log level: orderly starts and shutdowns need no warning. */
+    /**
+     * The reason why the peer is unreachable, which determines the log level of connection failures. No warning is
+     * needed at first if the peer has not started yet or has shut down normally.
+     */
     private enum Outage {
         NEVER_CONNECTED,
         SHUT_DOWN,
@@ -69,7 +72,7 @@ public abstract class PeerLink {
     /** The failure reasons already logged during this outage, so that retries do not repeat them. */
     private final Set<String> loggedReasons = new HashSet<>();
 
-    @SuppressWarnings("this-escape") // Safe: restart() runs only after a task fails, and no task has started yet.
+    @SuppressWarnings("this-escape") // restart() runs only after a task fails, and none has started yet.
     protected PeerLink(GrpcSettings config, SendQueue queue, Scheduler scheduler, long peer) {
         this.config = config;
         this.queue = queue;
@@ -81,7 +84,7 @@ public abstract class PeerLink {
         maxMessageBytes = config.maxFrameBytes - Batch.OVERHEAD_BYTES;
     }
 
-    /** Dials the address. */
+    /** Starts connecting to the peer at the given address. */
     protected abstract void connect(String target);
 
     /** Cancels the connection, if there is one. */
@@ -122,14 +125,14 @@ public abstract class PeerLink {
     }
 
     /**
-     * Adds a note (auxiliary data) to the next flush, like {@link #send}. The note is dropped silently if the queue is
-     * full.
+     * Queues a note, which is a small message that is not part of Raft, in the same way as {@link #send}. The note is
+     * dropped silently if the queue is full.
      */
     public final boolean sendNote(LocalGroup group, long to, byte[] note) {
         return queue.add(group, new SendQueue.Queued(to, null, note, note.length));
     }
 
-    /** Sends the collected messages. Called by the loop thread only. */
+    /** Sends the messages that were queued since the last flush. Called only by the node's event loop. */
     public final void flush() {
         Runnable handOver = queue.handOver();
         serial.execute(() -> {
@@ -156,7 +159,8 @@ public abstract class PeerLink {
     }
 
     /**
-     * Closes the link permanently. Messages that cannot be sent now are dropped; a connected peer sees an orderly end.
+     * Closes the link permanently. Queued messages are sent if the connection accepts them immediately, and are dropped
+     * otherwise. If the peer is connected, the stream to it is ended normally.
      */
     public final void close() {
         serial.execute(() -> {
@@ -210,7 +214,10 @@ public abstract class PeerLink {
         nextAttempt = serial.schedule(this::retryNow, retryDelayMillis(), TimeUnit.MILLISECONDS, scheduler);
     }
 
-    /** Returns the delay before the next attempt. Called once for each retry. */
+    /**
+     * Returns the delay before the next connection attempt. Each call advances the backoff, so call this method only
+     * once per attempt.
+     */
     int retryDelayMillis() {
         return backoff.nextDelayMillis();
     }

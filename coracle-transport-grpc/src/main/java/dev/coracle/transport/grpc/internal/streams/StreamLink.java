@@ -49,7 +49,10 @@ import org.slf4j.LoggerFactory;
 public final class StreamLink extends PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** How many bytes gRPC may buffer. Further messages stay in the bounded queue, where they form one batch. */
+    /**
+     * The number of outgoing bytes that gRPC may buffer. Further messages wait in this link's bounded queue, and are
+     * later sent as one batch.
+     */
     private static final int READY_BYTES = 256 << 10;
 
     /**
@@ -64,7 +67,10 @@ public final class StreamLink extends PeerLink {
     private @Nullable Attempt current;
     private Verdict lastRefusal = Verdict.ACCEPTED;
 
-    /** Whether the last frame connection ended before the peer accepted it. The next attempt then stays on gRPC. */
+    /**
+     * Whether the last {@code FrameConnection} ended before the peer accepted its handshake. If so, the next connection
+     * attempt uses only gRPC.
+     */
     private boolean framesFailed;
 
     private volatile @Nullable SocketAddress snapshotAddress;
@@ -89,7 +95,8 @@ public final class StreamLink extends PeerLink {
     /**
      * Creates a link that is not connected yet.
      *
-     * @param source supplies the peer's IP address while the peer has a stream to this node
+     * @param source supplies the IP address from which the peer is connected to this node, or null if it is not
+     *     connected
      */
     public StreamLink(
             GrpcSettings config,
@@ -171,7 +178,7 @@ public final class StreamLink extends PeerLink {
     @Override
     protected void finish() {
         if (current != null) {
-            // The peer closes the call when it sees the half-close.
+            // Half-close the call to signal that no more messages follow. The peer then closes the call.
             current.end();
             current.call.halfClose();
             current = null;
@@ -198,7 +205,10 @@ public final class StreamLink extends PeerLink {
         }
     }
 
-    /** Moves to a new connection without a backoff. Messages wait in the queue meanwhile. */
+    /**
+     * Ends the current connection and opens a new one immediately, without a backoff. Outgoing messages stay queued
+     * until the new connection is ready.
+     */
     private void replace(Attempt attempt) {
         finish();
         if (attempt.framed == null) {
@@ -210,7 +220,8 @@ public final class StreamLink extends PeerLink {
 
     private void onReply(Attempt attempt, byte[] bytes) {
         if (attempt != current) {
-            // Keep reading: the old call closes only after its remaining messages are consumed.
+            // This response belongs to a call that has been replaced. Discard it but keep reading, because that call
+            // closes only after all its responses have been read.
             attempt.call.request(1);
             return;
         }
@@ -237,20 +248,22 @@ public final class StreamLink extends PeerLink {
                 && remote != null) {
             finish();
             beginFrames(attempt.target, attempt.channel, remote, null);
-            // Keep reading from the old call. An unread response would keep that call open and its buffer allocated.
+            // The link is switching from gRPC to a frame connection. Keep reading from the gRPC call, because an unread
+            // response would keep that call open and its buffer allocated.
             attempt.call.request(1);
         } else if (verdict.isAccepted()) {
             snapshotAddress = reply.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
             onAccepted(attempt, reply.incarnation());
         } else if (attempt.guess != null) {
-            // This attempt used a guessed IP address, so the node that refused may not be the peer. Treat the refusal
-            // as a failure to connect.
+            // This attempt did not use the peer's host name, but the IP address from which the peer had connected. The
+            // node that refused may therefore not be the peer, so treat the refusal as a failure to connect.
             abandon(attempt, "the peer is not at " + attempt.guess.getHostAddress() + " either");
         } else {
             // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
             dialer.discard(attempt.target, attempt.channel);
             if (verdict.code() == RefusalCode.RECEIVER) {
-                // Drop the request connections too, or the wrong node would keep serving requests meant for the peer.
+                // A different node is listening at the peer's address. Also close the RPC connections to that address,
+                // because that node would otherwise keep getting requests that are meant for the peer.
                 dialer.forget(attempt.target);
             }
             onRefused(attempt, verdict);

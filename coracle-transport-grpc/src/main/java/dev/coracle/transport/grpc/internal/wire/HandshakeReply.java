@@ -19,7 +19,10 @@ import java.io.IOException;
  *     {@link #SNAPSHOTS}, or 0 for none
  */
 public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
-    /** The value of {@code frames} for a node that accepts Raft messages and requests over frame connections. */
+    /**
+     * The value of {@code frames} by which a node says that it accepts Raft messages and requests over Coracle's own
+     * framed protocol, in addition to gRPC.
+     */
     public static final long MESSAGES = 1;
 
     /**
@@ -27,7 +30,7 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
      */
     public static final long SNAPSHOTS = 2;
 
-    /** Creates a reply that does not offer frames. */
+    /** Creates the reply of a node that accepts only gRPC, and not Coracle's own framed protocol. */
     public HandshakeReply(Verdict verdict, long incarnation) {
         this(verdict, incarnation, 0);
     }
@@ -61,7 +64,10 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
         }
     };
 
-    /** The number of a code on the wire, where 0 means accepted. */
+    /**
+     * Returns the number that represents a refusal code on the wire. The number 0 is reserved for an accepted
+     * handshake.
+     */
     private static int numberOf(RefusalCode code) {
         return switch (code) {
             case OTHER -> 1;
@@ -79,7 +85,8 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
     }
 
     /**
-     * The code for a number. An unknown number, from a newer version, is still a refusal: {@link RefusalCode#OTHER}.
+     * Returns the refusal code for a number on the wire. Returns {@link RefusalCode#OTHER} for an unknown number, which
+     * a newer version may send.
      */
     private static RefusalCode codeOf(long number) {
         for (RefusalCode code : RefusalCode.values()) {
