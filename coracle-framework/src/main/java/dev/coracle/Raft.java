@@ -455,9 +455,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      * Makes this member start an election now. Check {@link #leader} for the outcome. To replace a healthy leader, use
      * {@link #transferLeadership} instead.
      *
-     * <p>The call has no effect during the first election timeout after a restart. It also has no effect if this member
-     * has heard from a leader within the last election timeout, and that leader may hold a
-     * {@linkplain Consistency#LEASE lease} or still accepts connections.
+     * <p>The call has no effect during the first election timeout after a restart. If this member has heard from a
+     * leader within the last election timeout, the call also has no effect in two further cases: that leader may hold a
+     * {@linkplain Consistency#LEASE lease}, or that leader still accepts connections.
      */
     public void campaign() {
         RaftNode node = running() == null ? null : engine().node().get();

@@ -206,9 +206,11 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets this member's election priority. A member does not vote for a candidate with a lower priority, unless the
-     * candidate's log is longer than its own. Priority never deposes a current leader, and is ignored during a
-     * leadership transfer and while this member is unable to serve as leader. The default is 0.
+     * Sets this member's election priority. The default is 0. This member refuses its vote to a candidate that has a
+     * lower priority, unless the candidate's log is longer than this member's log.
+     *
+     * <p>A higher priority never deposes a current leader. The priority is ignored during a leadership transfer, and
+     * while this member is unable to serve as leader.
      */
     public RaftBuilder<C, R, S> priority(long value) {
         settings.priority = value;
@@ -296,8 +298,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
     }
 
     /**
-     * Sets which entry of the {@link #members} list is this member, for when the address does not identify it. The ID
-     * must not be 0.
+     * Sets this member's ID, which selects its entry in the {@link #members} list. This setting is needed only if the
+     * entry cannot be found by this member's address. The ID must not be 0.
      */
     public RaftBuilder<C, R, S> id(long value) {
         settings.require(value != 0, "id", value, "must not be 0");
@@ -420,8 +422,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * rollback. No released version needs this setting. The default is false.
      *
      * <p>If it is enabled, the leader opens no sessions, and snapshots use the old format unless sessions already
-     * exist. Such snapshots contain no hash of the applied entries, so a member that restarts from one is not checked
-     * for divergence before that point.
+     * exist. A snapshot in the old format contains no hash of the applied entries. If a member restarts from such a
+     * snapshot, Coracle cannot detect whether the entries covered by the snapshot differ from those of other members.
      */
     public RaftBuilder<C, R, S> olderMembers(boolean value) {
         settings.olderMembers = value;

@@ -28,8 +28,9 @@ public final class StartException extends Exception {
         NO_DATA,
         /**
          * This member's identity conflicts with what other members know, typically because its data directory was
-         * wiped. Either they know its ID from a different data directory, or it bootstrapped a new cluster although
-         * another cluster lists a member at its address.
+         * wiped. There are two cases. In the first, other members have seen this member's ID with a different data
+         * directory. In the second, this member has bootstrapped a new cluster, but an existing cluster has a member at
+         * the same address.
          */
         IDENTITY,
         /** The member has left its cluster or was removed from it. */

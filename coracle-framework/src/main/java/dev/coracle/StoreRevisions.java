@@ -13,14 +13,18 @@ public enum StoreRevisions {
     LARGE,
 
     /**
-     * Revisions continue at ten times the current time in milliseconds since the epoch, which stays below
+     * Revisions continue at ten times the current time in milliseconds since the epoch. These revisions stay below
      * 10<sup>14</sup>. Use this policy for clients that round larger numbers, such as Lua scripts. The restore or
      * recovery is refused if the data does not belong to a key-value store, or already contains {@link #LARGE}
      * revisions.
      *
-     * <p>In two cases, new fencing tokens are lower than tokens that the store has already issued: if the store has
-     * ever used {@code LARGE} revisions, even after the backup was taken, and if the store has averaged more than
-     * 10,000 revisions per second since an earlier restore or recovery.
+     * <p>This policy is unsafe in two cases, because new fencing tokens would be lower than tokens that the store has
+     * already issued:
+     *
+     * <ul>
+     *   <li>The store has used {@code LARGE} revisions at any time, even if only after the backup was taken.
+     *   <li>The store has averaged more than 10,000 revisions per second since an earlier restore or recovery.
+     * </ul>
      */
     SMALL
 }

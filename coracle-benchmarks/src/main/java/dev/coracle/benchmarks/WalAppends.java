@@ -254,7 +254,10 @@ final class WalAppends implements AutoCloseable {
         return batches * 1e9 / busy;
     }
 
-    /** Writes what a batch takes, and syncs. Returns how long that took, in nanoseconds. */
+    /**
+     * Writes as many bytes as one batch of log entries occupies directly to a plain file, and syncs the file. Returns
+     * the elapsed time in nanoseconds.
+     */
     private long writeBare() throws IOException {
         if (position + encoded.capacity() > bareBytes) {
             position = HEAD_BYTES;
@@ -267,7 +270,10 @@ final class WalAppends implements AutoCloseable {
         return nanos;
     }
 
-    /** Returns the time per batch without a disk, as the median of a few rounds. */
+    /**
+     * Returns the nanoseconds needed to append one batch to a log that does no disk I/O. The result is the median of a
+     * few rounds.
+     */
     private double ownNanos() throws StorageException {
         double[] nanos = new double[OWN_ROUNDS];
         for (int i = 0; i < OWN_ROUNDS; i++) {
@@ -283,7 +289,10 @@ final class WalAppends implements AutoCloseable {
         return median(nanos);
     }
 
-    /** Returns the bytes allocated per batch. Uses the median, to exclude the occasional growth of the log's index. */
+    /**
+     * Returns the heap bytes that the log allocates to append one batch. The result is the median of many appends, so
+     * that it excludes the rare appends that enlarge the log's index.
+     */
     private double allocation() throws StorageException {
         log.prepareSegments();
         double[] bytes = new double[BATCHES_FOR_ALLOCATION];

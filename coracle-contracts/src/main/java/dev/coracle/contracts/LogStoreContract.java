@@ -511,8 +511,8 @@ public abstract class LogStoreContract {
             List<Future<Void>> results = List.of(readers.submit(reading), readers.submit(reading));
             long term = 1;
             for (long next = 1; next <= last; ) {
-                // Entries that were synced and announced to the readers never change. Later entries are overwritten
-                // before they are announced.
+                // The readers read only up to the index in "synced", and those entries never change. Entries beyond
+                // that index are deliberately overwritten while the readers run.
                 store.append(GROUP, state(term, 1, 0), entries(term, next, next + 9, 300));
                 store.append(GROUP, HardState.EMPTY, entries(term, next + 2, next + 4, 300));
                 store.sync();
@@ -520,7 +520,8 @@ public abstract class LogStoreContract {
                 term += next % 50 == 1 ? 1 : 0;
                 synced.set(next - 1);
                 if (next == last / 2 + 1) {
-                    // Ignore a timeout: a reader that has failed never arrives here, and its failure is reported below.
+                    // Ignore a timeout. A reader that has failed never counts the latch down, and its failure is
+                    // reported below.
                     var unused = bothRead.await(PATIENCE_SECONDS, TimeUnit.SECONDS);
                 }
             }

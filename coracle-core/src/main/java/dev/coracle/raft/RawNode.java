@@ -208,8 +208,9 @@ public final class RawNode {
         if (async) {
             if (!entries.isEmpty() || !toStore.isEmpty() || !snapshot.isEmpty() || !afterAppend.isEmpty()) {
                 if (stored != null) {
-                    // Add the storage confirmation last. It removes entries from the in-memory unstable log, and the
-                    // responses before it would then have to read their terms from storage.
+                    // Put the response that confirms the write after all other responses. Processing it removes the
+                    // written entries from the in-memory unstable log. Any response processed later would have to look
+                    // up entry terms in storage.
                     afterAppend.add(stored);
                 }
                 messages.add(new StorageAppend(server.id, toStore, entries, snapshot, afterAppend));
@@ -252,8 +253,11 @@ public final class RawNode {
 
     /**
      * Creates the response that the storage thread returns after a write. The response contains the ID of the log's
-     * last entry and the current term, so that the server can ignore it if the entries have been overwritten in the
-     * meantime. Because a response may be ignored, every write carries one for as long as any entry is unconfirmed.
+     * last entry and the current term. The server uses these to ignore the response if the entries have been
+     * overwritten in the meantime.
+     *
+     * <p>An ignored response leaves its entries unconfirmed. Every write therefore requests a new response until all
+     * entries are confirmed as stored.
      */
     private StorageAppendReply storedReply(Snapshot snapshot) {
         EntryId last = server.raftLog.unstable().size() > 0 ? server.raftLog.lastId() : new EntryId(0, 0);
@@ -423,8 +427,9 @@ public final class RawNode {
     }
 
     /**
-     * Returns whether every committed entry is stored on members of two commit groups. The result is empty if this
-     * server is not the leader, or has not yet applied an entry of its term.
+     * Returns whether every committed entry is stored in at least two commit groups. A commit group is a set of
+     * members, such as those in one data center; see {@link #assignCommitGroups}. The result is empty if this server is
+     * not the leader, or has not yet applied an entry of its term.
      */
     public Optional<Boolean> isGroupCommitConsistent() {
         Leader leading = server.leading();

@@ -26,7 +26,10 @@ public enum RequestOutcome {
     PENDING_SNAPSHOT(false),
     /** The request was rejected because the log has no entry from the current term yet. */
     NO_ENTRY_OF_TERM(false),
-    /** The request was rejected because lease-based reads rely on this follower not voting. */
+    /**
+     * The request was rejected because it could let this follower vote while the leader's lease is still valid. That
+     * would make lease-based reads unsafe.
+     */
     LEASE(false),
     /** The request was rejected because too many requests are already waiting. */
     TOO_MANY(false);

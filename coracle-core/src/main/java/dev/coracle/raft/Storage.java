@@ -57,9 +57,10 @@ public interface Storage {
     List<Entry> entries(long low, long high, long maxSize) throws CompactedException, UnavailableException;
 
     /**
-     * Returns entries like {@link #entries(long, long, long)}, but may load them asynchronously. In that case, return
-     * {@code null}, and have {@link RawNode#entriesFetched} called with {@code fetch} when the entries are available.
-     * The core then requests them again, and may also do so before then.
+     * Returns entries like {@link #entries(long, long, long)}, but may load them asynchronously. An implementation that
+     * does so returns {@code null}. When the entries are available, it must arrange a call of
+     * {@link RawNode#entriesFetched} with {@code fetch}, which makes the Raft core request the entries again. The core
+     * may also repeat its request before the entries are available.
      */
     default @Nullable List<Entry> entries(long low, long high, long maxSize, EntryFetch fetch)
             throws CompactedException, UnavailableException {

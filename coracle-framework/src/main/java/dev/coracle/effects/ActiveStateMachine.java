@@ -49,7 +49,7 @@ public interface ActiveStateMachine<C, R extends @Nullable Object> extends State
      * machine without knowing about effects.
      */
     @Override
-    @SuppressWarnings("unchecked") // Safe: the effects were created for this machine's commands.
+    @SuppressWarnings("unchecked") // The entry's Effects object was created for command type C.
     default R apply(C command, EntryInfo entry) {
         Optional<Effects<?>> effects = entry.effects();
         return effects.isPresent() ? apply(command, (Effects<C>) effects.get()) : apply(command);

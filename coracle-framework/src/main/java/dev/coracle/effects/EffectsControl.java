@@ -37,9 +37,9 @@ public interface EffectsControl {
     }
 
     /**
-     * Resumes the publishing of events, which is suspended after a cluster has been restored from a backup or
-     * recovered. If the group was restored under another name, its timers and messages are suspended too, and this
-     * method also resumes them. Has no effect if nothing is suspended.
+     * Resumes the publishing of events. Coracle suspends publishing when a cluster is restored from a backup or
+     * recovered. If the group was restored under another name, Coracle also suspends its timers and messages, and this
+     * method resumes those too. Has no effect if nothing is suspended.
      *
      * @return a future that completes when publishing has been enabled
      */

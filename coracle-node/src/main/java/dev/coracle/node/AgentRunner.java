@@ -83,9 +83,9 @@ public final class AgentRunner implements AutoCloseable {
     private volatile boolean closed;
 
     /**
-     * The shortest idle time that the worker has requested after a {@link #help} call since this runner's thread last
-     * went to sleep. It limits the length of the next sleep; see {@link #planSleep}. Accessed only by the thread that
-     * is running the worker.
+     * The shortest idle time that the worker has requested at the end of a {@link #help} call. {@link #planSleep} uses
+     * it to limit the next sleep of this runner's thread, and then resets it. Accessed only by the thread that is
+     * running the worker.
      */
     private long restNanos = Long.MAX_VALUE;
 
@@ -153,7 +153,8 @@ public final class AgentRunner implements AutoCloseable {
         return () -> {
             node.close();
             runners.forEach(AgentRunner::close);
-            // Run each worker once more, since it may have been given work after its thread had ended.
+            // A worker may have queued work for another worker whose thread had already ended. Run each worker once
+            // more to finish that work.
             for (Agent agent : node.agents()) {
                 if (!(agent instanceof ApplicationAgent application && application.isAbandoned())) {
                     agent.doWork(clock.nanoTime());
@@ -198,9 +199,9 @@ public final class AgentRunner implements AutoCloseable {
     /**
      * Returns how long this runner's thread should sleep, which is at most the idle time that the worker requests.
      *
-     * <p>The sleep is also limited to the shortest idle time that the worker requested after recent {@link #help}
-     * calls. The worker is likely to request a similar time again. This runner's thread then wakes up early enough on
-     * its own, which saves the helping thread a wake-up call.
+     * <p>The sleep is also no longer than the shortest idle time that the worker requested during recent {@link #help}
+     * calls. The worker will probably request a similar time in the next such call. If this runner's thread wakes up by
+     * then anyway, the thread that calls {@code help} is spared the cost of waking it.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -239,9 +240,9 @@ public final class AgentRunner implements AutoCloseable {
     private void sleep(long nanos) {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
-            // This thread's sleep has ended, but another thread is running the worker in help(), so this thread must
-            // sleep again. The helping thread may assume that this thread is about to wake up on its own. Call wake()
-            // so that the helping thread wakes this thread explicitly when it is done.
+            // This thread's sleep time is over, but another thread is running the worker in help(), so this thread must
+            // sleep again. The other thread may assume that this thread will soon wake up by itself. Calling wake()
+            // signals pending work, which makes the other thread unpark this one when it is done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }

@@ -35,8 +35,8 @@ public final class SharedLimits {
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),
-                // This budget is as large as the one for requests, so that it rarely rejects anything before the
-                // requests time out.
+                // The budget for uncommitted entries is as large as the one for unfinished requests. Requests therefore
+                // usually time out before this budget is used up.
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 32),
                 new ByteBudget(heap / 16),

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * client has its own. Every method throws a {@link TrialException} if a process has failed or times out.
  */
 public final class Cluster implements AutoCloseable {
-    /** The timeout for a start or an election, and the extra time that a command gets beyond its own duration. */
+    /**
+     * The timeout for starting a process or electing a leader. It is also added to the duration of a measurement, to
+     * get the timeout for the measurement's result.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /**
@@ -39,7 +42,7 @@ public final class Cluster implements AutoCloseable {
     private int leader;
     private int leaderChanges;
 
-    /** A cluster that is not started yet. */
+    /** Creates a cluster without starting it. */
     public Cluster(Trials trials, Plan plan, Contestant contestant, int round) throws IOException, TrialException {
         this.trials = trials;
         this.plan = plan;
@@ -61,7 +64,8 @@ public final class Cluster implements AutoCloseable {
         for (TrialProcess process : processes) {
             awaitAnswer(process, PATIENCE);
         }
-        // Wait and look again, because nodes that start together may quickly replace their first leader.
+        // Find the leader twice, with a pause in between. When nodes start together, their first leader is often
+        // replaced quickly.
         findLeader();
         TimeUnit.MILLISECONDS.sleep(SETTLE_MILLIS);
         leader = findLeader();
@@ -87,7 +91,7 @@ public final class Cluster implements AutoCloseable {
         return Sample.parse(answer);
     }
 
-    /** Kills the leader's process, and returns the time until the callers have a write acknowledged. */
+    /** Kills the leader's process, and returns how long it takes until a write succeeds again. */
     Duration killLeader(Callers callers) throws InterruptedException, TrialException {
         int target = target(callers);
         killed = processOf(leader);
@@ -96,8 +100,8 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Returns the node or client that the callers use. Rounds alternate between the two followers, because an
-     * implementation may favor one.
+     * Returns the node or client to which the load is sent. If the load goes to a follower, the two followers alternate
+     * between benchmark rounds, because an implementation may serve one of them faster.
      */
     private int target(Callers callers) {
         return switch (callers) {
@@ -120,7 +124,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** Returns the number of loads during which the leader changed. */
+    /** Returns the number of load runs during which the leader changed. */
     int leaderChanges() {
         return leaderChanges;
     }

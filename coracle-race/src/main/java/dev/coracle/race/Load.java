@@ -12,7 +12,7 @@ public record Load(Arrival arrival, int amount) {
     /** The maximum number of requests in flight, which every system under test accepts with its default settings. */
     public static final int MOST_IN_FLIGHT = 4_096;
 
-    /** What decides when the next request is made. */
+    /** The rule that determines when the next request is sent. */
     public enum Arrival {
         /** A closed loop: each response triggers the next request. */
         IN_FLIGHT,

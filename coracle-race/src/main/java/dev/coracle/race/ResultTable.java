@@ -5,7 +5,7 @@ import static dev.coracle.race.Report.format;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The rates and latencies of a {@link Race}. */
+/** Formats the throughput and latency results of a {@link Race} benchmark as a table. */
 final class ResultTable implements Findings {
     private static final List<String> FIGURES = List.of(
             "requests a second",
@@ -48,7 +48,8 @@ final class ResultTable implements Findings {
     @Override
     public MarkdownTable table() {
         MarkdownTable table = new MarkdownTable(List.of("load", "request", "contestant", "callers"), FIGURES);
-        // Omit unsupported configurations. The notes below the table say which ones each system supports.
+        // Omit the benchmark configurations that a system does not support. The notes below the table list what each
+        // system supports.
         for (Cell cell : plan.cells().stream().filter(Cell::exists).toList()) {
             String after = plan.warmSeconds().size() > 1 ? " after " + cell.afterSeconds() + " s" : "";
             table.add(

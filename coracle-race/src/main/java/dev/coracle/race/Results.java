@@ -7,33 +7,40 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 
-/** Collects the samples of all turns, and computes their medians and ratios. */
+/**
+ * Collects benchmark samples, and computes their medians and ratios. Each benchmark configuration (a {@code Cell}) is
+ * measured repeatedly, once in each pass over all configurations (a turn).
+ */
 final class Results {
     private final Map<Cell, Map<Integer, Sample>> samples = new HashMap<>();
     private final Map<Contestant, Integer> leaderChanges = new EnumMap<>(Contestant.class);
 
     /**
-     * Records one sample.
+     * Records one measurement of a benchmark configuration.
      *
-     * @param turn the number of the turn, counted across all rounds
+     * @param turn the number of the pass over all configurations in which the sample was taken, counted from the start
+     *     of the benchmark
      */
     void add(Cell cell, int turn, Sample sample) {
         samples.computeIfAbsent(cell, absent -> new TreeMap<>()).put(turn, sample);
     }
 
-    /** The samples of a cell, one for each turn in which it was measured. */
+    /** Returns all measurements of a benchmark configuration, in the order in which they were taken. */
     List<Sample> samples(Cell cell) {
         return List.copyOf(byTurn(cell).values());
     }
 
-    /** Returns the median of one metric over all turns, or NaN if there are no samples. */
+    /**
+     * Returns the median of one metric over all measurements of a benchmark configuration, or NaN if there are none.
+     */
     double median(Cell cell, ToDoubleFunction<Sample> figure) {
         return Spread.of(samples(cell).stream().mapToDouble(figure).toArray()).median();
     }
 
     /**
-     * The rate of one cell divided by that of another, for each turn that has both. The two measurements of a turn are close
-     * in time, so a machine that becomes slower changes their ratio less than their rates.
+     * Returns the throughput ratios of two benchmark configurations, with one ratio for each pass in which both were
+     * measured. Measurements from the same pass are close in time, so a slowdown of the machine affects both and
+     * largely cancels out.
      */
     Spread ratio(Cell dividend, Cell divisor) {
         Map<Integer, Sample> divisors = byTurn(divisor);

@@ -22,7 +22,7 @@ public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeo
     /** The number of ports reserved for each node. Aeron needs all of them, and the other systems need one. */
     public static final int PORTS_PER_NODE = 5;
 
-    /** The first port of a node. */
+    /** Returns the first of the ports that are reserved for a node. */
     public int port(int node) {
         return port(node, 0);
     }

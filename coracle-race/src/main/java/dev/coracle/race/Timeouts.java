@@ -9,8 +9,8 @@ public enum Timeouts {
     /** The same election timeout, {@link #ELECTION}, for every implementation. Used when the leader is killed. */
     EQUAL,
     /**
-     * Timeouts for processes that are suspended between measurements. Implementations that would lose their leader use
-     * {@link #PAUSE}.
+     * Long timeouts, for processes that are suspended between measurements. If an implementation would lose its leader
+     * during a suspension, its timeouts are set to {@link #PAUSE}.
      */
     LONG;
 
@@ -18,8 +18,8 @@ public enum Timeouts {
     public static final Duration ELECTION = Duration.ofSeconds(1);
 
     /**
-     * The longest time that a cluster may be suspended. SOFAJRaft allows little more, because it multiplies the
-     * milliseconds by 90 in an int.
+     * The longest time for which a cluster may be suspended. A much longer timeout would overflow in SOFAJRaft, which
+     * multiplies the number of milliseconds by 90 in an {@code int}.
      */
     public static final Duration PAUSE = Duration.ofHours(6);
 }

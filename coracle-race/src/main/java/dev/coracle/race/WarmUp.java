@@ -5,14 +5,17 @@ import java.util.List;
 
 /**
  * Warms up a system under test, so that the JIT compiler has compiled its code. Every system gets the same minimum
- * number of requests, and then more until the warm-up time is over. The ways of calling the system alternate every
- * second.
+ * number of requests, and then more until the warm-up time is over. Every second, the warm-up switches to the next
+ * combination of request type and target node.
  */
 final class WarmUp {
     private static final Load LOAD = Load.inFlight(256);
     private static final Duration SLICE = Duration.ofSeconds(1);
 
-    /** The lowest expected request rate, which even a system that syncs each command separately can reach. */
+    /**
+     * The lowest number of requests per second that any system under test is expected to reach, even one that syncs the
+     * disk for each command.
+     */
     private static final int LEAST_PER_SECOND = 200;
 
     private record Way(Callers callers, Request request) {}
@@ -30,7 +33,7 @@ final class WarmUp {
                 throws InterruptedException, TrialException;
     }
 
-    /** Creates a warm-up for the given configurations, which must all belong to one system. */
+    /** Creates a warm-up for the given benchmark configurations, which must all test the same implementation. */
     WarmUp(List<Cell> cells) {
         contestant = cells.get(0).contestant();
         ways = cells.stream()

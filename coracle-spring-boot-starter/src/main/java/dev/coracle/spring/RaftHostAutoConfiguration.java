@@ -33,9 +33,9 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Auto-configuration that starts a {@link RaftHost} if {@code coracle.host.enabled} is true. The host runs the
- * application's {@link StateMachine}, {@code EntityType} and {@link GroupType} beans, and the store, as its groups. It
- * starts before the beans that use it, and stops after them.
+ * Auto-configuration that starts a {@link RaftHost} if {@code coracle.host.enabled} is true. The host runs Raft groups
+ * for the application's {@link StateMachine}, {@code EntityType} and {@link GroupType} beans, and for Coracle's
+ * key-value store. The host starts before the beans that use it, and stops after them.
  */
 @AutoConfiguration(before = {RaftAutoConfiguration.class, StoreAutoConfiguration.class})
 @Conditional(RaftHostAutoConfiguration.Requested.class)
@@ -135,7 +135,7 @@ public class RaftHostAutoConfiguration {
         private static final String SUBJECT = "the replica of the state machine";
 
         @Bean
-        @SuppressWarnings("unchecked") // Safe: Codecs has checked the generic types.
+        @SuppressWarnings("unchecked") // The Codecs class checks the state machine's types.
         MachineGroup coracleMachineGroup(
                 StateMachine<?, ?> machine, RaftProperties properties, ConfigurableListableBeanFactory beans) {
             try {

@@ -21,7 +21,7 @@ import org.springframework.web.bind.annotation.RequestHeader;
  * under {@code /store}, and also at the root if the application has no member of its own. The class is not final, so
  * that aspects can proxy it.
  */
-@SuppressWarnings("removal") // Not a WebEndpoint: the CSRF check needs request headers.
+@SuppressWarnings("removal") // A WebEndpoint could not read headers for the CSRF check.
 @RestControllerEndpoint(id = "coracle")
 class StatusEndpoint {
     private static final String STORE = "/{store:store}";

@@ -17,14 +17,17 @@ import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
 
-/** Finds the application's beans that are meant for the starter but are not used by anything. */
+/**
+ * Finds beans that the application has defined for Coracle's Spring Boot starter, such as codecs and state machines,
+ * but that nothing uses.
+ */
 record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, Environment environment) {
     private static final String FOR_MACHINE = "it is for the state machine bean; a GroupType has a method instead";
     private static final String FOR_HOST = "the starter runs no host; set coracle.host.enabled";
 
     /**
-     * The types of beans that use Coracle directly. If such a bean depends on another bean, the application presumably
-     * passes that other bean to Coracle itself, so it is not reported as unused.
+     * The bean types through which an application configures or uses Coracle directly. The dependencies of such a bean
+     * are not reported as unused, because the application presumably passes them to Coracle in its own code.
      */
     private static final List<Class<?>> USERS = List.of(
             Raft.class,
@@ -105,9 +108,9 @@ record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, En
     }
 
     /**
-     * Returns whether the named codec or {@code CommandVersions} bean may be in use for the application's commands or
-     * results. If the application has a client, the result is always true, because a client's types are known only at
-     * its injection points.
+     * Returns whether the named bean, a codec or a {@code CommandVersions}, may be in use for the application's
+     * commands or results. Always returns true if the application has a Coracle client. A client's command and result
+     * types are known only where the client is injected, so any such bean might be needed.
      */
     private boolean fitsCommands(String name) {
         return parts.client() || (parts.machine() && new Codecs(beans, machine()).takes(name));

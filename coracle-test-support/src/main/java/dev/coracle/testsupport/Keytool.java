@@ -13,7 +13,9 @@ public final class Keytool {
 
     private Keytool() {}
 
-    /** Adds an EC key with a self-signed certificate for 127.0.0.1, and returns the store. */
+    /**
+     * Adds an EC key with a self-signed certificate for 127.0.0.1 to the key store file, and returns the file's path.
+     */
     public static Path selfSigned(Path store, String password, String alias, String commonName)
             throws IOException, InterruptedException {
         String options = "-genkeypair -keyalg EC -groupname secp256r1 -validity 2 -ext san=ip:127.0.0.1 -alias " + alias

@@ -21,7 +21,10 @@ public final class Ports {
 
     private static final int BLOCK = 500;
 
-    /** The sockets that claim this JVM's blocks of ports. They stay open until the JVM exits. */
+    /**
+     * The listening sockets with which this JVM reserves ranges of ports, one socket on the first port of each range.
+     * They stay open until the JVM exits.
+     */
     private static final List<ServerSocket> CLAIMS = new ArrayList<>();
 
     private static int next = FIRST;

@@ -18,7 +18,10 @@ final class EntryHead {
 
     private static final EntryType[] TYPES = EntryType.values();
 
-    /** The largest shift at which seven more bits of a varint cannot make the value negative. */
+    /**
+     * The bit position of the last varint byte that this parser accepts. A further byte would reach the sign bit of a
+     * {@code long}.
+     */
     private static final int LAST_SHIFT = 56;
 
     private EntryType type = EntryType.NORMAL;

@@ -12,10 +12,16 @@ final class EntryHeadWriter {
     /** The maximum size of a header that can be written as two 64-bit words. */
     static final int TWO_WORDS = 2 * Long.BYTES;
 
-    /** The size of a header's three one-byte tags plus its type. */
+    /**
+     * The fixed part of an entry header's size: one tag byte each for the type, term and index, plus one byte for the
+     * type's value.
+     */
     private static final int TAGS_AND_TYPE = 4;
 
-    /** The maximum encoded sizes of a term and an index for which the header fits into two words. */
+    /**
+     * The maximum size of a term's varint, in bytes, for which the header still fits into two 64-bit words.
+     * {@code SHORT_INDEX} is the corresponding maximum for the index.
+     */
     private static final int SHORT_TERM = 3;
 
     private static final int SHORT_INDEX = 5;
@@ -48,15 +54,15 @@ final class EntryHeadWriter {
         if (data == null || firstBytes > TAGS_AND_TYPE + SHORT_TERM || indexBytes > SHORT_INDEX) {
             return putLong(target, at, entry);
         }
-        // Write the header as two 64-bit words. The checksum then reads it in the same units, which avoids a
-        // store-forwarding stall.
+        // Write the header as two 64-bit words. The checksum code later reads it in 64-bit words too. Reading a word
+        // that was just written as single bytes would stall the CPU (a store-forwarding stall).
         long rest = indexWord | (EntryHead.DATA_TAG | Varints.shortWord(data.length) << 8) << (Byte.SIZE * indexBytes);
         SegmentReader.LONGS.set(target, at, firstWord | rest << (Byte.SIZE * firstBytes));
         SegmentReader.LONGS.set(target, at + Long.BYTES, rest >>> (Byte.SIZE * (Long.BYTES - firstBytes)));
         return at + firstBytes + indexBytes + 1 + Varints.shortSize(data.length);
     }
 
-    @SuppressWarnings("EnumOrdinal") // EntryType's ordinals are the numbers on the wire.
+    @SuppressWarnings("EnumOrdinal") // The wire format uses the EntryType's ordinal.
     private void takeTerm(Entry entry) {
         term = entry.term();
         type = entry.type();
@@ -81,7 +87,7 @@ final class EntryHeadWriter {
     }
 
     /** Writes the header of any entry byte by byte, and returns the end offset. */
-    @SuppressWarnings("EnumOrdinal") // EntryType's ordinals are the numbers on the wire.
+    @SuppressWarnings("EnumOrdinal") // The wire format uses the EntryType's ordinal.
     static int putLong(byte[] target, int offset, Entry entry) {
         byte @Nullable [] data = entry.data();
         int at = offset;

@@ -45,8 +45,9 @@ final class EntryIndex {
      */
     private record View(Places places, int count, @Nullable Segment last, long end) {
         /**
-         * Returns the offset up to which a segment may be read: unlimited for a completed segment, and 0 for one that
-         * was just started.
+         * Returns the offset up to which readers may read a segment. The result is {@code Long.MAX_VALUE} for a
+         * completed segment, and the end of the written records for the current segment. It is 0 for a new segment to
+         * which nothing has been flushed yet.
          */
         long readableEnd(Segment segment) {
             if (last == null || segment.name().sequence() < last.name().sequence()) {
@@ -95,8 +96,9 @@ final class EntryIndex {
 
     private volatile View view = new View(new Places(FIRST_CAPACITY), 0, null, 0);
 
-    // The file positions of the newest entry and of the newest indexed entry, which are always in the same segment.
-    // Only the writing thread uses these fields.
+    // The next five fields hold the file positions of two entries: the newest entry, and the newest entry whose
+    // position is stored in this index. Both entries are always in the same segment. Only the writing thread uses these
+    // fields.
     private @Nullable Segment segment;
     private long segmentPosition;
     private long lastOffset;
@@ -104,11 +106,12 @@ final class EntryIndex {
     private long placeOffset;
 
     /**
-     * Records the position of an entry that is about to be written, or that was read in file order.
+     * Records the file position of an entry. Called before the entry is written, or when it is read during a sequential
+     * scan of the log.
      *
      * @param checksum the running checksum of all data before the entry
      */
-    @SuppressWarnings("ReferenceEquality") // A fast path; an equal segment takes the slow path.
+    @SuppressWarnings("ReferenceEquality") // Identity is enough, since it only selects a fast path.
     void add(long index, Segment where, long offset, int checksum) {
         if (where == segment && index > placeIndex && offset - placeOffset < SPACING_BYTES) {
             lastOffset = offset;
@@ -130,7 +133,8 @@ final class EntryIndex {
         while (kept > 0 && now.places.indexes[kept - 1] >= index) {
             kept--;
         }
-        // Copy the arrays instead of overwriting dropped slots, which readers may still be using.
+        // If positions of overwritten entries were dropped above, copy the arrays instead of reusing those slots.
+        // Concurrent readers may still be using the slots.
         Places places = now.places;
         if (kept < now.count || kept == places.indexes.length) {
             places = places.copy(0, kept, Math.max(FIRST_CAPACITY, 2 * kept));
@@ -164,7 +168,10 @@ final class EntryIndex {
         }
     }
 
-    /** Checks whether the entry with the given index may still be in a segment. */
+    /**
+     * Returns whether the entry with the given index may still be stored in a segment file. Returns false if it
+     * precedes the first entry that this index knows.
+     */
     boolean reaches(long index) {
         View now = view;
         return now.count > 0 && now.places.indexes[0] <= index;
@@ -213,8 +220,8 @@ final class EntryIndex {
             if (reader == null) {
                 reader = new SegmentReader(here.file(), now.places.offsets[place], now.places.checksums[place]);
             }
-            // A position is indexed before its entry is written, so the next position may lie beyond the readable
-            // records.
+            // Stop at the end of the flushed records. The next stored position may lie beyond that end, because an
+            // entry's position is added to this index before the entry is written.
             long end = now.readableEnd(here);
             if (goesOnHere) {
                 end = Math.min(end, now.places.offsets[place + 1]);
@@ -282,7 +289,8 @@ final class EntryIndex {
         }
 
         /**
-         * Moves the requested entries below {@code border} to the result, because no later record can overwrite them.
+         * Adds the scanned entries with indexes below {@code border} to the result, as far as they were requested and
+         * fit. The caller guarantees that no later record overwrites these entries.
          */
         void take(long border) {
             for (Entry entry : current) {

@@ -44,13 +44,16 @@ final class RecordWriter {
     private static final int CHECKSUM_TAG = 2 << 3;
     private static final int DATA_TAG = 3 << 3 | 2;
 
-    /** The encoded sizes of a record's type field, and of the tags of its checksum and data. */
+    /** The encoded size of a record's type field, including its protobuf tag. */
     private static final int TYPE_BYTES = 2;
 
     private static final int TAG_BYTES = 1;
     private static final int LONGEST_CHECKSUM = 5;
 
-    /** The size of a record header up to the data field, if the checksum takes five bytes. */
+    /**
+     * The size of the fields that precede a record's data field, assuming that the checksum's varint has its maximum
+     * length of five bytes.
+     */
     private static final int LONG_HEAD_BYTES = SegmentReader.LENGTH_BYTES + TYPE_BYTES + TAG_BYTES + LONGEST_CHECKSUM;
 
     private static final byte[] NONE = new byte[0];
@@ -150,7 +153,8 @@ final class RecordWriter {
     }
 
     void writeEntry(Entry entry) throws IOException {
-        // encodedSize() omits a type of 0, but the log always writes the type.
+        // The log always writes the two-byte type field, but encodedSize() omits it for the type NORMAL, whose value is
+        // 0.
         int size = entry.encodedSize() + (entry.type() == EntryType.NORMAL ? 2 : 0);
         if (size > CHUNK_BYTES - OVERHEAD_BYTES) {
             writeLongEntry(entry, size);
@@ -233,7 +237,8 @@ final class RecordWriter {
         if (shorter == 0) {
             records++;
             padding = putLength((long) at + size - length - SegmentReader.LENGTH_BYTES);
-            // Write the type, the checksum's tag and its five bytes as one 64-bit word.
+            // Write three things as one 64-bit word: the record's type field, the checksum's tag, and the checksum's
+            // five bytes.
             SegmentReader.LONGS.set(
                     chunk,
                     length + SegmentReader.LENGTH_BYTES,
@@ -270,7 +275,7 @@ final class RecordWriter {
         putZeros(padding);
     }
 
-    // ---- any record
+    // ---- helpers for all record types
 
     /** Writes a record's length word, and returns the number of padding bytes that the record needs. */
     private int putLength(long recordBytes) {
@@ -305,7 +310,10 @@ final class RecordWriter {
         return padding;
     }
 
-    /** Appends fewer than eight zero bytes with one word-sized write, which may use the chunk's extra space. */
+    /**
+     * Appends {@code count} zero bytes, where {@code count} is less than eight. For speed, the method always writes a
+     * whole 64-bit word. The {@code chunk} array has spare bytes at its end for the excess.
+     */
     private void putZeros(int count) {
         SegmentReader.LONGS.set(chunk, length, 0L);
         length += count;
@@ -321,7 +329,7 @@ final class RecordWriter {
         }
     }
 
-    // ---- the chunk and the buffer
+    // ---- moving bytes from the chunk array to the write buffer
 
     /** Ensures that the chunk has space for {@code count} bytes, which must not exceed its capacity. */
     private void reserve(int count) throws IOException {
@@ -332,7 +340,8 @@ final class RecordWriter {
 
     private void spill() throws IOException {
         putIntoBuffer(chunk, length);
-        // Clear the chunk only now, so that its records survive a failure to allocate a larger buffer.
+        // Clear the chunk only after the copy has succeeded. The copy may fail to allocate a larger buffer, and the
+        // chunk's records must not be lost in that case.
         length = 0;
     }
 

@@ -42,8 +42,8 @@ final class Member {
      *
      * @param options the command-line options for every start of the process
      * @param folder the directory for the traces of the process's system calls
-     * @param lying whether the process's syncs should report success without writing anything to disk; this takes
-     *     effect at each restart, and for the first start only when {@link #lie} is called
+     * @param lying whether the process's syncs should report success without writing anything to disk. A restarted
+     *     process gets this fault automatically. The first process gets it only when {@link #lie} is called
      */
     Member(int index, MemstoreProcess process, Volume volume, List<String> options, Path folder, boolean lying) {
         this.index = index;
@@ -64,7 +64,7 @@ final class Member {
         return "member " + (index + 1);
     }
 
-    /** Returns this member's process. Any thread may send requests to it. */
+    /** Returns this member's process. Any thread may use the returned object to send requests to the member. */
     MemstoreProcess process() {
         return process;
     }

@@ -163,7 +163,7 @@ public final class TortureCommand implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Picocli stops parsing when this is set.
+    @SuppressWarnings("unused") // Only picocli uses this field. It stops parsing when the help option is given.
     private boolean help;
 
     @Spec
@@ -217,8 +217,8 @@ public final class TortureCommand implements Callable<Integer> {
                 print(HostProgram.run(hostArguments, isOnDisk, hasEntities));
                 return CommandLine.ExitCode.SOFTWARE;
             }
-            // Run directly if already inside the namespaces, if none are available, or for the store, whose faults are
-            // only signals.
+            // Run the test in this process if it is already inside the private namespaces, or if namespaces are
+            // unavailable. A test of the store needs no namespaces, because it injects faults only by sending signals.
             if (isInside || confined != null || isOfStore) {
                 return torture();
             }

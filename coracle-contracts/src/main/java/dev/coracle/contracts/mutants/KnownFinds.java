@@ -25,7 +25,7 @@ public final class KnownFinds {
     private final Path file;
     private final Map<String, String> places = new TreeMap<>();
 
-    /** Reads {@code known-finds.txt} among the test resources of a module. */
+    /** Loads the file {@code src/test/resources/known-finds.txt} of the given module. */
     public KnownFinds(String module) {
         file = ProjectCopy.root().resolve("coracle-" + module + "/src/test/resources/known-finds.txt");
         try {
@@ -49,8 +49,8 @@ public final class KnownFinds {
     }
 
     /**
-     * Records where a bug was detected. A changed place is written to the file if {@code coracle.finds.write} is set,
-     * and is printed otherwise.
+     * Records where a bug was detected. If the place differs from the known one, this method updates the file when the
+     * system property {@code coracle.finds.write} is true. Without that property, it only prints the new place.
      */
     public synchronized void found(Mutant bug, String place) throws IOException {
         if (place.equals(places.put(bug.name(), place))) {

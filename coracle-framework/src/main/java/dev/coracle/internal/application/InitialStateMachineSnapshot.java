@@ -81,8 +81,8 @@ final class InitialStateMachineSnapshot {
     }
 
     /**
-     * Registers a member as the only user of a state machine that needs no reset and cannot be shared. Compare
-     * {@link #begin}.
+     * Registers a member as the state machine's only user. Unlike {@link #begin}, this method does not reset the state
+     * machine, and fails if another member is using it.
      */
     void beginAlone() throws StartException {
         requireNotAbandoned();

@@ -41,17 +41,19 @@ public final class ConsistentBackup {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The maximum number of times that a backup waits for a group that is not running. A higher limit applies if the
-     * group has changed during the backup, because such a group is probably just starting.
+     * The maximum number of times that a backup pauses to wait for a group that is not running.
+     * {@code MAX_PAUSES_IF_CHANGED} applies instead if the group's catalogue record has changed during the backup,
+     * because such a group is probably just starting.
      */
     private static final int MAX_PAUSES = 7;
 
     private static final int MAX_PAUSES_IF_CHANGED = 11;
 
     /**
-     * The amount by which each deletion of a group raises the minimum barrier number of a backup. A new backup thus
-     * chooses a higher barrier than any backup from before the deletion, even if a host cannot report its current
-     * barrier.
+     * The factor from which a backup computes its minimum barrier number: the minimum is this value times the number of
+     * deleted groups. The barrier number identifies the point at which a backup ends in every group's log. With this
+     * minimum, a new backup uses a higher number than any backup taken before a deletion, even if a host cannot report
+     * the numbers already used.
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
@@ -66,8 +68,8 @@ public final class ConsistentBackup {
     /**
      * Prepares a backup.
      *
-     * @param catalogue the catalogue, which must have just been read
-     * @param number distinguishes this backup from others on the same hosts
+     * @param catalogue the current catalogue of groups, freshly read from the hosts
+     * @param number an ID that distinguishes this backup from other backups of the same hosts
      */
     public ConsistentBackup(
             BackupHostGateway hosts, CatalogueState catalogue, BackupGroupFilter selection, long number) {
@@ -93,7 +95,9 @@ public final class ConsistentBackup {
         }
     }
 
-    /** Writes the only selected group as a {@link GroupBackupFormat}. */
+    /**
+     * Writes a backup in the single-group format, {@link GroupBackupFormat}. Exactly one group must have been selected.
+     */
     public void writeGroup(OutputStream out) throws IOException, StorageException {
         try (parts) {
             parts.write(cut().groups().get(0), out);
@@ -101,9 +105,11 @@ public final class ConsistentBackup {
     }
 
     /**
-     * Passes a warning to {@code doubts} for each group that is missing from the backup although it exchanges messages
-     * with a group in the backup. The backed-up groups are asked for these partners, because the catalogues of the
-     * reachable hosts may not list them all.
+     * Warns about groups that are missing from the backup but exchange messages with a group in the backup. Passes one
+     * warning per missing group to {@code doubts}.
+     *
+     * <p>The method asks each backed-up group for its senders and recipients. It cannot rely on the catalogue, because
+     * the catalogues of the reachable hosts may not list all groups.
      */
     private void nameMissing(List<String> groups, Consumer<String> doubts) throws IOException {
         Set<String> known = new HashSet<>(groups);
@@ -136,8 +142,9 @@ public final class ConsistentBackup {
                 if (maybeOpen(missing) && (selection.isSingle() || maybeMark())) {
                     return head;
                 }
-                // Start delaying catalogue changes once only a few groups still lack a snapshot, or once a round fails
-                // to halve the number of such groups.
+                // Ask the hosts to delay changes to the catalogue of groups, so that the backup can finish. Do this
+                // when only a few groups still lack a snapshot, or when a round has failed to halve the number of such
+                // groups.
                 holding |= missing.size() <= SNAPSHOTS_AT_ONCE || missing.size() > lastMissing / 2;
                 lastMissing = missing.size();
                 renewHold();
@@ -175,8 +182,8 @@ public final class ConsistentBackup {
     private boolean maybeOpen(List<CatalogueGroupRecord> rows) throws IOException {
         for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
             if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
-                // Continue if a catalogue change, such as a deleted group, explains the failure. If every deletion
-                // aborted the round, a long round might never finish.
+                // Some snapshots could not be taken. Continue if a catalogue change, such as a deleted group, explains
+                // that. If each deletion restarted the loop, a backup of many groups might never finish.
                 parts.requireExplained(hosts.readCatalogue());
             }
             renewHold();
@@ -196,9 +203,10 @@ public final class ConsistentBackup {
     }
 
     /**
-     * Chooses the point in each group's log at which the backup ends, using a barrier number that all groups share.
-     * Returns whether the groups' data is consistent up to these points. Groups without effects need no barrier,
-     * because they exchange no messages.
+     * Chooses the point in each group's log at which the backup ends. To do so, it advances all groups to a new barrier
+     * number, and each log ends where its group reached that number. Returns whether the groups are consistent with
+     * each other at these points. Groups that use no effects (events, messages and timers) need no barrier, because
+     * they exchange no messages.
      */
     private boolean maybeMark() throws IOException {
         long deleted = catalogue.deleted();

@@ -19,11 +19,11 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * The components of one replica from which a {@link ConsistentBackup} reads a snapshot and the log entries that follow
- * it. Thread-safe.
+ * The components of one replica that a {@link ConsistentBackup} uses to read the replica's snapshot and later log
+ * entries. Thread-safe.
  *
- * @param required supplies the minimum version that the cluster of hosts requires, which the group's own log may not
- *     record
+ * @param required supplies the minimum version that the cluster of hosts requires. The group's own log may not record
+ *     this version
  * @param releaseFiles allows the replica's files to be deleted, and must be called exactly once. Until then the files
  *     are kept, even if the replica is moved or deleted
  */
@@ -46,8 +46,9 @@ public record ConsistentBackupSource(
     }
 
     /**
-     * Proposes an entry that advances the group to the backup barrier number {@code mark}. The entry changes nothing if
-     * the group has never used effects. Completes {@code reply} when this replica has applied the entry.
+     * Proposes a barrier entry, which marks where a backup of several groups ends in this group's log. {@code mark} is
+     * the backup's barrier number. The entry changes nothing if the group has never used events, messages or timers.
+     * Completes {@code reply} when this replica has applied the entry.
      */
     void mark(long mark, long deadlineNanos, Reply<Long> reply) {
         EffectAdminTask task = new EffectAdminTask(EffectAdminTask.Action.MARK, "", new EffectId(0, mark, 0), control);

@@ -144,8 +144,8 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
             refusal = "no voter has an id of at most " + CatalogueReplicaRecord.MAX_HOST_ID
                     + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
-            // If the planned placement is outdated, no group is created. The host then declares the missing groups
-            // again.
+            // Create the groups only if the planned placement of their replicas is still valid. If it is not, no group
+            // is created, and the host later submits its declaration again.
             publish(next);
         }
         return refusal == null ? ACCEPTED : refusal;
@@ -155,7 +155,10 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
         return layouts.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
     }
 
-    /** Returns whether the new state adds no replicas to any host beyond the per-host limit. */
+    /**
+     * Returns whether every host has room for its replicas in the state {@code next}. A host that already exceeds the
+     * replica limit passes the check as long as its number of replicas does not grow.
+     */
     private boolean hasRoom(CatalogueState next) {
         return next.hosts().stream()
                 .allMatch(host -> next.groups().census().replicasOn(host)
@@ -197,8 +200,9 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
     }
 
     /**
-     * Returns whether a restore or recovery is still valid in the current state. Each new group must have exactly one
-     * {@link GroupRestorePlan}, and every other plan must refer to an existing group.
+     * Returns whether a command that restores or recovers groups can still be applied to the current catalogue. The
+     * command must contain exactly one {@link GroupRestorePlan} for each group that it creates. Its remaining plans
+     * must refer to existing groups.
      */
     private boolean fits(Found command) {
         Set<String> added = new HashSet<>();

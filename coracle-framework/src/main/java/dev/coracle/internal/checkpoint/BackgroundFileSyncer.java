@@ -32,10 +32,13 @@ final class BackgroundFileSyncer {
     /** The number of files that are complete and may be synced. */
     private volatile int complete;
 
-    /** The offset of each file in the stream, followed by the end offset of the last file. */
+    /**
+     * The start offset of each file within the incoming checkpoint's byte stream. The last element is the end offset of
+     * the last file.
+     */
     private final long[] offsets;
 
-    /** The stream position at which the writing thread last synced a partially written file. */
+    /** The offset in the incoming checkpoint's byte stream up to which a partially written file was last synced. */
     private long caughtUpAt;
 
     /** The number of files synced so far. Written only while holding the lock on {@code this}. */
@@ -63,7 +66,8 @@ final class BackgroundFileSyncer {
     }
 
     /**
-     * Syncs on the calling thread if too much data is unsynced, which throttles the transfer to the speed of the disk.
+     * Syncs files on the calling thread until the amount of unsynced data is within the limit. This slows the
+     * checkpoint transfer down to the speed of the disk.
      */
     void limitBacklog(long partialBytes) throws IOException {
         long position = offsets[complete] + partialBytes;

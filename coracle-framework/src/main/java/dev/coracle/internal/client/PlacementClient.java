@@ -75,7 +75,7 @@ public record PlacementClient(MemberAdminClient calls) {
         return request.int64(calls.timeout().toNanos() / 10 * 9);
     }
 
-    @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
+    @SuppressWarnings("NullAway") // NullAway wrongly rejects null as the value of a Void future.
     private CompletableFuture<@Nullable Void> withoutResult(CallKind kind, ByteWriter request) {
         return call(kind, request, reply -> null);
     }

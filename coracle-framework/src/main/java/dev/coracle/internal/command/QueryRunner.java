@@ -130,9 +130,10 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the fingerprint of the query that is running in the state machine, or 0 if there is none. On the leader,
-     * the result is also 0 until the query has run long enough to be considered slow. The result is sent to clients in
-     * {@link MemberList#slowQuery}. To avoid a race, callers must read the current leader before they call this method.
+     * Returns the fingerprint (a hash) of the query that is running in the state machine, or 0 if there is none. On the
+     * leader, the result is also 0 until the query has run long enough to be considered slow. The result is sent to
+     * clients in {@link MemberList#slowQuery}. A caller that also needs the leader's ID must read it before calling
+     * this method, to avoid a race with a starting query.
      */
     public long slowQuery() {
         Running query = running;
@@ -142,8 +143,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     /**
-     * Arranges for the running query to be refused as soon as it counts as hanging. Called when the member loses
-     * leadership or stops.
+     * Called when the member loses leadership or stops. If a query is running in the state machine, schedules a task
+     * that fails the query once it has run long enough to be considered hanging.
      */
     public void onLeadershipLost() {
         Running query = running;
@@ -208,13 +209,13 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 ? wrapper.getCause()
                 : thrown;
         if (cause instanceof DiskStateMachine.StorageFailedException) {
-            // Reply first, so that the client learns that it may retry at another member.
+            // Reply before stopping the node, so that the client learns that it may retry at another member.
             String text = "a query could not read the state: " + cause.getMessage();
             reply.failed(ReplyCallbacks.failure(Failure.Kind.STOPPED, text));
             node.fail(new StorageException(text, cause));
         } else if (isOver) {
-            // Report this failure as a timeout or shutdown, because the state machine has probably only abandoned the
-            // query rather than refused it.
+            // The deadline has passed or the member has stopped, which is probably why the state machine failed the
+            // query. So report a timeout or shutdown, not a refusal.
             reply.failed(notAnswered());
         } else {
             reply.failed(ReplyCallbacks.failure(
@@ -259,7 +260,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         try {
             route.schedule(this::check, CHECK_NANOS);
         } catch (Error error) {
-            // Reset the flag, so that the next query schedules the check.
+            // The deadline check could not be scheduled. Clear the flag, so that the next query tries to schedule it
+            // again.
             synchronized (unanswered) {
                 checking = false;
             }

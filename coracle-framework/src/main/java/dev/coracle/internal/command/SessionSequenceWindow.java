@@ -19,9 +19,10 @@ public final class SessionSequenceWindow {
     private long nextSequence;
 
     /**
-     * The lowest sequence number that an earlier user of this resumed session is known not to have used. The bound is
-     * unknown at first. Each result lowers it, because the cluster returns results only for numbers that are within one
-     * window of the highest number used.
+     * For a resumed session, the bound from which all sequence numbers are known to be unused by the session's previous
+     * client. The bound is unknown at first. A successful command reveals it: the cluster returns a result only if the
+     * command's number is within one window of the highest number used, so no number more than one window higher can
+     * have been used.
      */
     private long firstUnused;
 
@@ -70,7 +71,7 @@ public final class SessionSequenceWindow {
         return nextSequence;
     }
 
-    /** Returns whether a previous user of the session may have used this sequence number. */
+    /** Returns whether another client may have used this sequence number before this client resumed the session. */
     synchronized boolean mayBeUsed(long sequence) {
         return sequence < firstUnused;
     }

@@ -24,9 +24,10 @@ public final class ConfigurationReplayer {
     private ConfState state;
 
     /**
-     * Starts with the configuration of a snapshot.
+     * Creates a replayer that starts from the snapshot's configuration, or from {@code initial} if the snapshot is
+     * empty.
      *
-     * @param initial the configuration before the first entry, which is not in the log
+     * @param initial the configuration that was in effect before the first log entry; the log does not record it
      * @param codec the encoding of configuration changes
      */
     public ConfigurationReplayer(

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Lets a host take a consistent backup of its own groups, by acting as the only host from which the backup reads. */
+/**
+ * A {@code BackupHostGateway} that reads only from the local host. A host uses it to take a consistent backup of its
+ * own groups.
+ */
 record LocalBackupHostGateway(
         PendingRequestTracker requests, long id, CatalogueEditor editor, ConsistentBackupSender cuts)
         implements BackupHostGateway {

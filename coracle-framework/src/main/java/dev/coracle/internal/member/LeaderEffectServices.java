@@ -182,8 +182,8 @@ public final class LeaderEffectServices implements AutoCloseable {
             if (decisions == null) {
                 pacer.onGrowth(growthBytes);
             } else {
-                // Notify the decision loop without throttling. A deciding state machine already limits its commands to
-                // the free capacity, and throttling them would also slow down incoming messages.
+                // Notify the runner of the DecidingStateMachine, and do not throttle commands. Such a state machine
+                // already limits its commands to the free memory. Throttling would also slow down incoming messages.
                 decisions.onChange();
             }
             limits.account();
@@ -209,7 +209,7 @@ public final class LeaderEffectServices implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("unchecked") // The caller's type arguments come from the same settings.
+    @SuppressWarnings("unchecked") // The runner was created for the same command and result types.
     <C, R extends @Nullable Object> @Nullable DecidingStateMachineRunner<C, R> decisions() {
         return (DecidingStateMachineRunner<C, R>) decisions;
     }
@@ -223,7 +223,10 @@ public final class LeaderEffectServices implements AutoCloseable {
         return limits.usage();
     }
 
-    /** Called when another group has been deleted, since that group may be a recipient of this group's messages. */
+    /**
+     * Wakes up the effect processing after another group has been deleted. This group may have pending messages for the
+     * deleted group.
+     */
     public void onDeletion() {
         work.wake();
     }

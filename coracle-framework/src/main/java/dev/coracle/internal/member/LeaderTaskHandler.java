@@ -67,9 +67,10 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
     /**
-     * The time limit for decoding and checking a command that its client retries automatically. The client's connection
-     * is blocked during these steps, and after two seconds without a response the client would retry through other
-     * members and block those too. This limit ensures that the command is refused before that happens.
+     * The time limit for decoding and validating a command that its client retries automatically. If the limit is
+     * exceeded, the command is refused. Decoding and validating block the client's connection. After two seconds
+     * without a response, the client would send the command to other members and block their connections too, so the
+     * limit is shorter than that.
      */
     private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
 
@@ -123,7 +124,11 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
         return settings.results instanceof NullableCodec;
     }
 
-    /** Returns the fingerprint of a slow call or query, or 0 if there is none. See {@link QueryRunner#slowQuery}. */
+    /**
+     * Returns the fingerprint (a hash) of the request that the state machine is taking long to process, or 0 if there
+     * is none. The request is either a query or a call to a {@code DecidingStateMachine}. See
+     * {@link QueryRunner#slowQuery}.
+     */
     long slowQuery() {
         long call = decisions == null ? 0 : decisions.slowCall();
         return call != 0 ? call : queries.slowQuery();
@@ -170,8 +175,8 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     }
 
     /**
-     * Checks a command that its sender retries automatically. Returns null if the check took so long that the command
-     * has already been refused.
+     * Decodes and validates a command within a time limit, and returns the preconditions for appending it to the log.
+     * If the limit is exceeded, the sender has already been sent a refusal, and this method returns null.
      */
     private @Nullable CommandAppendPreconditions checkInTime(byte[] command, Responder responder) {
         SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
@@ -240,8 +245,8 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
             reply.failed(node.notRunning());
         } else if (head.relayed() && local.node().view().leader() != node.id()) {
             if (task.isReadOnly()) {
-                // Mark a forwarded query as possibly waiting for a long time, because only the leader knows whether it
-                // is a long poll.
+                // This query will be forwarded to the leader, and only the leader knows whether it is a long poll. So
+                // assume that the response may take a long time.
                 responder.waits();
             }
             gate.pass(needed.version(), deadlineNanos, reply, () -> {
@@ -251,7 +256,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
                                 head.namesLeader() ? new LeaderTaskCodec.Relayed(leader, answer).encode() : answer));
             });
         } else if (local.node().view().leader() != node.id()) {
-            // The caller mistook this node for the leader, and retries once it knows the right one.
+            // This node is not the leader. Tell the caller which node is, so that the caller can retry there.
             reply.failed(local.notLeader(node.leader()));
         } else {
             gate.pass(needed.version(), deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));

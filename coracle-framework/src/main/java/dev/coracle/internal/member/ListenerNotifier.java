@@ -86,7 +86,11 @@ final class ListenerNotifier {
         changed();
     }
 
-    /** Retries a linearizable read until earlier terms' entries are applied, or leadership of the term is lost. */
+    /**
+     * Finds out when this leader has applied all entries of earlier terms, and then notifies the listeners. It does so
+     * by retrying a linearizable read until the read succeeds. It gives up if this member is no longer the leader of
+     * {@code term}.
+     */
     private void awaitReady(RaftNodeHolder node, long term) {
         RaftNode running = node.get();
         if (running == null || leadingTerm != term) {

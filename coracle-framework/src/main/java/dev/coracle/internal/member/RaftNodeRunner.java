@@ -110,7 +110,7 @@ final class RaftNodeRunner {
         agents = threads.run(started, config, clock, lifecycle::fail);
     }
 
-    @SuppressWarnings("ReferenceEquality") // Another failure may have stopped the node first.
+    @SuppressWarnings("ReferenceEquality") // Checks that the failed command threw this very exception.
     private void onFailure(Throwable cause) {
         if (cause instanceof RestoreException
                 && cause.getCause() instanceof EffectStateHandler.MismatchException mismatch) {
@@ -136,8 +136,8 @@ final class RaftNodeRunner {
         context.protocol().configure(builder);
         settings.budgets.configure(builder);
         if (settings.inMemory) {
-            // Take snapshots even if the log is still small relative to the state. In memory, a snapshot costs no disk
-            // writes, and it limits the size of the log.
+            // Turn off the rule that postpones a snapshot while the log is small compared to the state. That rule saves
+            // disk writes, which an in-memory member does not make. Frequent snapshots keep its log small.
             builder.snapshotGrowthPercent(0);
         }
         if (settings.snapshotEntries > 0) {
@@ -178,8 +178,8 @@ final class RaftNodeRunner {
     }
 
     /**
-     * Reads applied entries, like {@link LogStore#read}. Used only for a hosted replica, whose log remains readable
-     * until it is deleted.
+     * Reads applied entries, like {@link LogStore#read}. Used only for a replica on a multi-group host. The log of such
+     * a replica stays readable until the replica is deleted.
      */
     synchronized List<Entry> read(long low, long high, long maxBytes) throws StorageException {
         return log == null

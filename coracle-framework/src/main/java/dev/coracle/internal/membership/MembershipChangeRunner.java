@@ -42,17 +42,17 @@ public final class MembershipChangeRunner {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The timeout for checking whether the existing members alone form a majority of the new voters. It is short
-     * because raftify allows only two seconds for a whole change.
+     * The timeout for checking whether a majority of the new voters can be formed without the nodes that are being
+     * added. The timeout is short because raftify allows only two seconds for a whole membership change.
      */
     private static final long QUICK_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * The requested membership change.
      *
-     * @param updates the addresses and data directory IDs that the change records, by member ID
-     * @param unawaited the hosts to remove without first waiting for their replicas to move to other hosts. This
-     *     applies if a host's data is lost, or if its replacement must be added first
+     * @param updates the addresses and data directory IDs to store with the change, by member ID
+     * @param unawaited the hosts to remove without waiting for their replicas to move to other hosts. A host is listed
+     *     here if its data is lost, or if its replicas cannot move until a replacement host has been added
      */
     record Goal(
             List<ConfChangeSingle> changes,
@@ -88,8 +88,8 @@ public final class MembershipChangeRunner {
     }
 
     /**
-     * Adds a new node as a learner without recording an address, provided that the configuration is still
-     * {@code current}.
+     * Adds a new node as a learner, without recording its address. The change is made only if the cluster's
+     * configuration still equals {@code current}.
      */
     public static void addLearner(
             LeaderTaskContext local, long id, ConfState current, long deadlineNanos, Reply<VoidResult> reply) {
@@ -98,9 +98,10 @@ public final class MembershipChangeRunner {
     }
 
     /**
-     * Promotes a learner and demotes a voter in one joint change. If that voter is the leader, it transfers leadership,
-     * and the request is retried on the new leader. If no voter takes over, for example because their disks are full,
-     * the leader makes the change itself and the new voters hold an election.
+     * Promotes a learner and demotes a voter in one joint-consensus change. If the voter to demote is the leader, it
+     * first transfers its leadership, and the request is retried on the new leader. The transfer can fail, for example
+     * because the other voters' disks are full. In that case the old leader makes the change itself, and the new voters
+     * then hold an election.
      */
     static void swap(
             LeaderTaskContext local,
@@ -116,8 +117,9 @@ public final class MembershipChangeRunner {
             new MembershipChangeRunner(local, goal, deadlineNanos, reply).advance(current);
             return;
         }
-        // If the leadership transfer fails, give the leader's own attempt at the change a fresh timeout. Otherwise the
-        // failed transfer could use up all the time on every retry.
+        // If the leadership transfer fails, this leader makes the change itself. Give that fallback a new, full
+        // timeout. Otherwise the transfer could use up all the time on every retry, and the fallback would never
+        // succeed.
         long timeoutNanos = deadlineNanos - local.clock().nanoTime();
         Reply<VoidResult> handedOver = ReplyCallbacks.of(reply::done, failure -> {
             if (failure.kind() == Failure.Kind.TRANSFERRING) {
@@ -288,8 +290,8 @@ public final class MembershipChangeRunner {
     private void afterRelease(List<Long> ids, Runnable next) {
         local.rules().awaitRelease(local, ids, deadlineNanos, ReplyCallbacks.of(released -> next.run(), failure -> {
             if (failure.kind() == Failure.Kind.REFUSED_CONFIG && goal.changes().size() == 1) {
-                // A concurrent promotion has undone this change. Report a definite failure, because after an unknown
-                // outcome the sender would retry and override that promotion.
+                // While this change was waiting, another request promoted the demoted member again. Report a definite
+                // failure. If the outcome were reported as unknown, the sender would retry and undo that promotion.
                 reply.failed(failure);
             } else {
                 fail(failure);
@@ -348,9 +350,9 @@ public final class MembershipChangeRunner {
     }
 
     /**
-     * Returns the address and data directory ID to include in a configuration change for the given member. They are
-     * included even in a demotion, because a raftify node overwrites a member's address whenever a change names that
-     * member.
+     * Returns the address and data directory ID to include in a configuration change for the given member. Every change
+     * must include them, even a demotion. A raftify node replaces a member's stored address with the one in the change,
+     * so it would otherwise lose the address.
      */
     private MemberTable.Details known(long id) {
         Map<Long, MemberTable.Details> members =

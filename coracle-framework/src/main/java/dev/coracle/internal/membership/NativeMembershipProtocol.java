@@ -101,8 +101,8 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
     @Override
     public CompletableFuture<VoidResult> join(ClusterIdentityFile file, List<String> addresses, long deadlineNanos)
             throws StorageException {
-        // Persist these flags before joining. Otherwise a crash could leave a learner that never requests its
-        // promotion.
+        // Before joining, record on disk that this member wants to become a voter. Otherwise, after a crash, it could
+        // remain a learner that never requests its promotion.
         directory.setAwaitsVote(!learner);
         directory.setAwaitsCopies(host && !learner);
         return announcer.relay(new JoinTask(file.id(), file.address(), file.incarnation()), addresses, deadlineNanos);

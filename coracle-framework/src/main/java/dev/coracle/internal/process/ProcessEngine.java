@@ -169,8 +169,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     }
 
     /**
-     * Creates the root group's threads and life cycle. The returned object takes over the responsibility for unlocking
-     * the data directory.
+     * Creates the {@code MemberResources} of the root group, which include its threads. The returned object unlocks the
+     * data directory when it is closed.
      */
     private static MemberResources newResources(
             MemberConfiguration<?, ?, ?> settings,
@@ -277,8 +277,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
     }
 
     private RootMembershipProtocol raftifyProtocol(RaftifyFormat format, RaftifyForwarder forwarder) {
-        // Delay the promotion request, because the join request already includes one. A separate request is needed only
-        // if the join added this member as a learner and then failed.
+        // Wait one request timeout before asking to be promoted to a voter, because the join request already asks for
+        // that. A separate request is needed only if the join added this member as a learner and then failed.
         LearnerPromoter promotion = root.newPromotion(timing.requestNanos());
         return new RaftifyMembershipProtocol(
                 node,
@@ -314,7 +314,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         network.set(bound);
         StopReason early = lifecycle.stopReason();
         if (early != null) {
-            // Close the network here, because the shutdown may have run before the network was set.
+            // The member was stopped during its start. The shutdown code may have run before the network existed, so
+            // close the network here.
             bound.close();
             throw BlockingWaits.stoppedDuringStart(early);
         }

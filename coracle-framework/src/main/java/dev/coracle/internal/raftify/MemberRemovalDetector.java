@@ -76,7 +76,7 @@ public final class MemberRemovalDetector {
         Membership membership = replica.membership();
         ConfState configuration = membership.configuration();
         if (!configuration.contains(node.id())) {
-            return; // This member is still joining, or its log already has the removal.
+            return; // This member is still joining, or already knows of its removal.
         }
         SortedMap<Long, String> voters = MemberIds.byId();
         for (long voter : configuration.voters()) {
@@ -115,7 +115,8 @@ public final class MemberRemovalDetector {
                     .getPeers(TIMEOUT)
                     .thenApply(response -> {
                         String json = response.peersJson();
-                        // A list with no known voter comes from another cluster that now uses the address.
+                        // Ignore a member list that contains none of this cluster's voters. It comes from a different
+                        // cluster, whose node has taken over the address.
                         boolean sameCluster = voters.keySet().stream().anyMatch(voter -> lists(json, voter));
                         return sameCluster && !lists(json, node.id());
                     })
@@ -126,8 +127,9 @@ public final class MemberRemovalDetector {
     }
 
     /**
-     * Returns whether raftify's JSON member list has the given ID as a key. A substring search is sufficient, because
-     * the pattern contains unescaped quotes and so cannot occur inside a string value.
+     * Returns whether raftify's JSON member list has the given ID as a key. The method searches for the ID in quotes,
+     * followed by a colon and an opening brace. This text cannot occur inside a JSON string, where quotes would be
+     * escaped.
      */
     private static boolean lists(String json, long id) {
         return json.contains("\"" + Long.toUnsignedString(id) + "\":{");

@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public record RaftifyJoinTicket(long id, List<Member> members) {
     /**
-     * Requests a ticket and waits for it.
+     * Asks an existing member for a join ticket, and blocks until the ticket arrives.
      *
      * @param addresses the addresses of existing members
      * @param ownAddress the joining node's address

@@ -40,7 +40,7 @@ final class ContainerEncoding<C> extends TypeEncoding.Reference {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The value came from a record accessor of this type.
+    @SuppressWarnings("unchecked") // The value was read from a record component of type C.
     void writeValue(Object value, ValueWriter out) {
         @Nullable Object[] all = elements.apply((C) value);
         out.size(all.length);

@@ -30,8 +30,8 @@ public interface LeaderMembershipPolicy {
     String additionRefusal(long id, String address, Membership members);
 
     /**
-     * Returns whether the leader takes extra care when some voters are unresponsive. If so, it delays the promotion of
-     * a joining node until all voters are up to date, and refuses to remove half of the voters in one change.
+     * Returns whether the leader applies two precautions against unresponsive voters. First, it delays the promotion of
+     * a joining node until all voters are up to date. Second, it refuses to remove half of the voters in one change.
      */
     boolean waitsForSilentVoters();
 
@@ -47,8 +47,8 @@ public interface LeaderMembershipPolicy {
     default void onReplaced(long joiner, long replaced) {}
 
     /**
-     * Returns the ID of the voter to demote in the same configuration change that promotes a learner, or 0 if there is
-     * none.
+     * Returns the ID of a voter that must step down to learner when a learner is promoted, or 0 if there is no such
+     * voter. The demotion and the promotion are made in one configuration change.
      */
     default long yieldingVoter(LeaderTaskContext local, ConfState current) {
         return 0;

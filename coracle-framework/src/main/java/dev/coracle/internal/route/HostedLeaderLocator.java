@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class HostedLeaderLocator implements LeaderLocator {
     /**
-     * How long replicas are asked not to forward requests after one of the group's hosts has become unreachable. During
-     * this time a replica might still regard that host as the leader, and a request forwarded to it would end with an
-     * unknown outcome. Afterwards forwarding is allowed again, because the host may be unreachable only from this
-     * sender.
+     * How long this sender tells replicas not to forward its requests, after one of the group's hosts has become
+     * unreachable. For a while, a replica may still regard the unreachable host as the leader. A request forwarded to
+     * that host would end with an unknown outcome. After this time forwarding is allowed again, because the host may be
+     * a working leader that only this sender cannot reach.
      */
     private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
     /**
-     * How long after a replica has named a host as the leader queries may be forwarded to that host through other
-     * replicas.
+     * How long this sender trusts a replica's report of who the leader is. During this time, other replicas may forward
+     * this sender's queries to the reported leader.
      */
     private static final long VOUCHED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -142,9 +142,9 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
             }
             return null;
         }
-        // Send a query directly to the leader where possible, so that this sender can ask that replica whether the
-        // query hangs. Let a follower forward the query only if this sender cannot reach the leader, and a replica has
-        // just confirmed that leader.
+        // Prefer to send a query directly to the leader, because this sender can then ask the leader whether the query
+        // hangs. Allow a follower to forward the query only if two conditions hold: this sender cannot reach the
+        // leader, and a replica has recently confirmed who the leader is.
         boolean direct = attempt.task().isRepeatedAsQuery() && (host == leader || !isVouched(leader, nowNanos));
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }

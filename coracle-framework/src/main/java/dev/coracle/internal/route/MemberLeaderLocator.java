@@ -20,7 +20,7 @@ public final class MemberLeaderLocator implements LeaderLocator {
     /**
      * Creates a locator for one member.
      *
-     * @param own the caller that reaches the local member without the network
+     * @param own the RPC client that calls the local member directly, without using the network
      */
     public MemberLeaderLocator(
             RaftNodeHolder node, GroupAddressBook contacts, MonitoredPeerRegistry peers, Caller own) {

@@ -35,7 +35,10 @@ public record MemberList(
         boolean pinning) {
     private static final Member.Role[] ROLES = {Member.Role.LEADER, Member.Role.VOTER, Member.Role.LEARNER};
 
-    /** The minimum size of an encoded member: its ID, role and address length. */
+    /**
+     * The minimum number of bytes that one member takes in the response. They hold the member's ID, its role and the
+     * length of its address.
+     */
     private static final int MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
     /** Returns the leader's address, or an empty string if unknown. */

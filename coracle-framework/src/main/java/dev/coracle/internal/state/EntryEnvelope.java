@@ -137,7 +137,7 @@ public sealed interface EntryEnvelope {
 
     /** An entry of kind {@link #EFFECTS}, whose contents the {@link EffectStateHandler} decodes. */
     record OfEffects(CompatibilityVersion needed) implements EntryEnvelope {
-        /** The first entry type that requires {@link CompatibilityVersion#RECORDED_EFFECTS}. */
+        /** The lowest type code of the effect entries that require {@link CompatibilityVersion#RECORDED_EFFECTS}. */
         private static final int FIRST_RECORDED_TYPE = 11;
 
         /** The first entry type that requires {@link CompatibilityVersion#NORMALIZED_EFFECTS}. */
@@ -167,8 +167,9 @@ public sealed interface EntryEnvelope {
     }
 
     /**
-     * An entry that raises the minimum version that every member must have. It is encoded as framework command type 6
-     * if the version includes a flag for disk-based state machines, and otherwise as type 5.
+     * An entry that raises the minimum version that every member must run. It has two encodings. From format level 5
+     * on, it is framework command type 6, which has a separate flag for disk-based state machines. For lower levels it
+     * is type 5, which lacks that flag.
      */
     record RequireVersion(CompatibilityVersion version) implements EntryEnvelope {
         public byte[] encode() {

@@ -8,10 +8,11 @@ import java.util.Optional;
 /**
  * A host's report on one replica, for operator tools. All IDs are host IDs.
  *
- * @param lastVoters the voters that the replica knows, or knew when it stopped; empty if it has not run in this process
- * @param silentHosts on a leader, the hosts whose replicas do not respond to it
- * @param commit the commit index of the replica's log, whether or not it is running; 0 if the log has only the group's
- *     initial members, and {@link #UNKNOWN} if the host's version does not report it
+ * @param lastVoters the voters in the replica's latest configuration, even if the replica has stopped; empty if it has
+ *     not run in this process
+ * @param silentHosts if the replica is the leader, the hosts whose replicas do not respond to it
+ * @param commit the commit index of the replica's log, even if the replica is not running. It is 0 if the log contains
+ *     nothing but the entries that add the initial members, and {@link #UNKNOWN} if the host is too old to report it
  * @param lastIndex the last index of the replica's log, or {@link #UNKNOWN} if its files may be damaged
  */
 public record ReplicaReport(
@@ -39,8 +40,8 @@ public record ReplicaReport(
                 member.vitals().toleratedFailures(),
                 Optional.empty(),
                 member.warnings(),
-                // If a host is unready only because of one of its groups, treat its root group member as ready. Each
-                // group is evaluated separately.
+                // A host also reports itself as not ready while one of its replicas is not ready. Ignore that reason
+                // here, because each replica has its own report.
                 WarningClassifier.waitsForReplica(member.unreadyReason()) ? "" : member.unreadyReason());
         return new ReplicaReport(status, voters, member.vitals().silentPeers(), member.commit(), member.lastIndex());
     }

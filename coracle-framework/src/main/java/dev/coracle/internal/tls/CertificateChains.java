@@ -34,7 +34,7 @@ final class CertificateChains {
                 }
             }
         } catch (RuntimeException e) {
-            // An application's own key manager may fail without an SSLEngine.
+            // A custom key manager may throw because it was given no SSLEngine. Its chain is then unknown.
         }
         return List.of();
     }

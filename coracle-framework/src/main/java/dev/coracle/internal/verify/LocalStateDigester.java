@@ -54,8 +54,9 @@ public final class LocalStateDigester {
 
     private volatile @Nullable Job current;
     /**
-     * The captured state that is waiting to be hashed, or null. The thread that takes the state from this reference
-     * must close it and release the {@code SnapshotCapturePermit}.
+     * The captured state that is waiting to be hashed, or null. The thread that takes the state out of this reference
+     * must close the state. It must also release the {@code SnapshotCapturePermit}, which allows only one captured
+     * state at a time.
      */
     private final AtomicReference<StateMachine.@Nullable PinnedState> pinned = new AtomicReference<>();
 
@@ -104,7 +105,10 @@ public final class LocalStateDigester {
         return request.prepare() ? job.prepare() : job.progress;
     }
 
-    /** Called on the applier thread for each verification marker entry in the log. */
+    /**
+     * Handles a log entry that marks the index at which the members compare their states. If this member expects the
+     * entry, it captures its state and starts to hash it. Called on the applier thread.
+     */
     public void onMark(long index, long nonce) {
         Job job = current;
         if (job == null || job.nonce != nonce || !job.awaitsMark()) {
@@ -162,8 +166,8 @@ public final class LocalStateDigester {
     }
 
     /**
-     * Stops hashing, and waits for any write in progress, because the application may release its state once the member
-     * is closed.
+     * Stops hashing. If the worker is serializing the captured state, waits for it to finish, because the application
+     * may free that state once the member is closed.
      */
     public void close() throws InterruptedException {
         closed = true;
@@ -194,8 +198,9 @@ public final class LocalStateDigester {
         }
 
         /**
-         * Defers regular snapshots until the marker entry arrives. Returns {@code WRITING} while an earlier snapshot is
-         * still in progress.
+         * Prepares this member for the verification's marker entry, by postponing regular snapshots until that entry is
+         * applied. Returns {@code WRITING} if an earlier snapshot is still being written, and otherwise the
+         * verification's current progress.
          */
         StateDigestResponse prepare() {
             deferUntilNanos = timing.nanoTime() + DEFERRAL_ELECTION_TIMEOUTS * timing.electionNanos();

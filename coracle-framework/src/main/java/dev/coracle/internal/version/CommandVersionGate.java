@@ -28,8 +28,9 @@ public final class CommandVersionGate {
     private final @Nullable GroupVersions members;
 
     /**
-     * A minimum version that a cluster's leader has confirmed. It never decreases within one cluster, but a restored
-     * cluster may require a lower version.
+     * The minimum version that a cluster requires of its members, as confirmed by its leader. The version never
+     * decreases within one cluster. The cluster ID is stored with it, because a restored cluster has a new ID and may
+     * require a lower version.
      */
     private record Confirmed(long clusterId, CompatibilityVersion version) {}
 
@@ -119,9 +120,9 @@ public final class CommandVersionGate {
     }
 
     /**
-     * Returns the failure for a command that some member's version cannot apply. The failure has the kind
-     * {@code REFUSED_TRANSFER}, although no transfer is involved, because every release reports that kind to the
-     * application immediately as a retryable refusal.
+     * Returns the failure for a command that some member is too old to apply. The failure's kind is
+     * {@code REFUSED_TRANSFER}, although no leadership transfer is involved. That kind is reused because all Coracle
+     * releases handle it in the desired way: they immediately report a retryable refusal to the application.
      */
     static Failure refusal(CompatibilityVersion needed, String obstacles) {
         return ReplyCallbacks.failure(

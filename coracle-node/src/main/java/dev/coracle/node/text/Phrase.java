@@ -11,7 +11,7 @@ public enum Phrase {
     /** Occurs in the warning that a state machine or a disk hangs. */
     HANGS(" hangs: "),
 
-    /** Starts the warning that a disk hangs. It contains {@link #HANGS}. */
+    /** The start of the warning that a disk hangs. This phrase includes the phrase {@link #HANGS}. */
     DISK_HANGS("its disk hangs: "),
 
     /** The complete warning that a disk is too full to accept new entries. */
@@ -49,7 +49,10 @@ public enum Phrase {
      */
     CALLER_EXPECTS("the caller expects "),
 
-    /** Starts the description of a cluster of hosts, in the error for a cluster of the wrong kind. */
+    /**
+     * The start of the text that describes a cluster of multi-group hosts. The text appears in the error message for a
+     * caller that expected another kind of cluster.
+     */
     HOST_KIND("a RaftHost"),
 
     /** Occurs in the error for a placement request to a host that is too old to support it. */

@@ -40,11 +40,11 @@ final class AeronSettings {
 
     /** Sets the timeouts for this process, before any part of Aeron is made. */
     static void setTimeouts(Site site) {
-        // The client sends no keepalives between measurements.
+        // Use a long session timeout, because the client sends no keepalives between measurements.
         set("aeron.cluster.session.timeout", Timeouts.PAUSE.toNanos());
         if (site.timeouts() == Timeouts.EQUAL) {
-            // The first timeout is how long a follower waits for its leader (10 s by default). The second limits an
-            // election.
+            // The heartbeat timeout is how long a follower waits for its leader (10 s by default). The election timeout
+            // limits the duration of an election.
             set("aeron.cluster.leader.heartbeat.timeout", Timeouts.ELECTION.toNanos());
             set("aeron.cluster.election.timeout", Timeouts.ELECTION.toNanos());
         } else if (site.timeouts() == Timeouts.LONG) {

@@ -23,7 +23,7 @@ final class Actor implements ActiveStateMachine<byte[], Long> {
     static final byte PLAIN = 0;
     static final byte EMIT = 1;
 
-    /** The command type that sends a message to the shard selected by the argument. */
+    /** The type code of a command that sends a message to a shard. The command's argument selects the shard. */
     static final byte SEND = 2;
 
     /** The command type that schedules a timer. The argument is the delay in milliseconds. */
@@ -42,7 +42,7 @@ final class Actor implements ActiveStateMachine<byte[], Long> {
     private static final Recipient<byte[]> OTHERS =
             type(group -> new Actor(new AtomicLong(), argument -> {})).recipient(SHARDS);
 
-    /** The highest number of messages and timers that any replica of this group has applied. */
+    /** The number of messages and timers that the most advanced replica of this group has applied. */
     private final AtomicLong arrivalsAnywhere;
 
     private final LongConsumer onArrival;
@@ -52,7 +52,8 @@ final class Actor implements ActiveStateMachine<byte[], Long> {
     /**
      * Creates the state machine of one replica.
      *
-     * @param onArrival receives the argument of each message and timer, from the replica that applies it first
+     * @param onArrival called with the argument of each delivered message and fired timer. Only the first replica that
+     *     applies the message or timer calls it
      */
     Actor(AtomicLong arrivalsAnywhere, LongConsumer onArrival) {
         this.arrivalsAnywhere = arrivalsAnywhere;

@@ -48,7 +48,7 @@ public final class GroupsRaceCommand implements Callable<Integer> {
     @Mixin
     private TurnOptions options;
 
-    /** Picocli sets the options. */
+    /** Creates the command. Picocli then sets its option fields. */
     GroupsRaceCommand() {}
 
     @Override

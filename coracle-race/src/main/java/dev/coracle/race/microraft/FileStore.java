@@ -26,7 +26,7 @@ final class FileStore implements RaftStore {
     private final DataOutputStream out;
     private boolean dirty;
 
-    /** A store in a new file. */
+    /** Creates a store that writes to a new file at the given path. */
     FileStore(Path path) throws IOException {
         file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         out = new DataOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));

@@ -13,7 +13,7 @@ final class RingFile {
     private final FileChannel file;
     private long position;
 
-    /** Creates the file and fills it. */
+    /** Creates the file, and preallocates it by filling it with zeros. */
     RingFile(Path path) throws IOException {
         file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         writeFully(ByteBuffer.allocateDirect(BYTES));

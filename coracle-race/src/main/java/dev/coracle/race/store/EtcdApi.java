@@ -16,7 +16,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Requests for random keys, which jetcd sends over one connection to the leader of etcd or of Coracle's store. */
+/**
+ * A benchmark client that reads and writes random keys through etcd's API. It uses one jetcd connection to the leader
+ * of either an etcd cluster or a Coracle store.
+ */
 final class EtcdApi implements AutoCloseable {
     static final int KEYS = 10_000;
 
@@ -54,7 +57,10 @@ final class EtcdApi implements AutoCloseable {
         return "http://" + site.address(node, 1);
     }
 
-    /** The command that starts a member of etcd with its defaults, which sync the log. */
+    /**
+     * Returns the command line that starts an etcd member. The member uses etcd's default settings, so it syncs its log
+     * to disk.
+     */
     static List<String> command(String program, Site site, int node) {
         String members = IntStream.range(0, Node.COUNT)
                 .mapToObj(each -> "node-" + each + "=http://" + site.address(each))
@@ -75,7 +81,7 @@ final class EtcdApi implements AutoCloseable {
         return client.getKVClient().put(randomKey(), VALUE);
     }
 
-    /** A linearizable read. */
+    /** Reads a random key linearizably. */
     CompletableFuture<?> get() {
         return client.getKVClient().get(randomKey());
     }

@@ -51,8 +51,8 @@ final class Handovers {
     }
 
     /**
-     * Warms up the lock code. For half of the time each pair of contenders uses its own lock, which gives the JIT
-     * compiler more requests.
+     * Warms up the locking code. During the first half of the time, each pair of contenders competes for a separate
+     * lock. That produces more requests than one shared lock, so the JIT compiler optimizes the code sooner.
      */
     void warmUp(Duration time) throws InterruptedException, ExecutionException {
         Duration half = time.dividedBy(2);

@@ -28,8 +28,9 @@ final class Configuration<S extends @Nullable Object> {
      */
     final long[] used;
     /**
-     * Lets the search skip the stale reads that this node has already linearized. The search keeps one list of stale
-     * reads per replica. Element r is the position of the first read in replica r's list that is not linearized yet.
+     * For each replica, the position of the first stale read that this search node has not linearized yet. The position
+     * refers to the search's list of that replica's stale reads. It lets the search skip the reads that are already
+     * linearized.
      */
     final int[] nextStaleReads;
 
@@ -44,13 +45,13 @@ final class Configuration<S extends @Nullable Object> {
     private final int hash;
 
     /**
-     * The lowest {@link #rank} among this node's direct predecessors in the search, or -1 if the search started here.
-     * This marks the earliest point of the history at which the search can reach this node.
+     * The lowest {@link #rank} (progress through the history) of any node from which the search has reached this node
+     * in one step. It is -1 for the node at which the search started.
      */
     int fromRank;
     /**
-     * How many times {@code Search.follow} has processed this node, from 0 to 3. Each time, that method tries to append
-     * a different group of operations.
+     * The number of times that {@code Search.follow} has expanded this search node, from 0 to 3. Each expansion tries a
+     * different category of operations as the next step of the linearization.
      */
     int stage;
     /**

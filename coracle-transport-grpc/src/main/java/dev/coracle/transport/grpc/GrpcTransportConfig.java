@@ -290,8 +290,8 @@ public final class GrpcTransportConfig implements Cloneable {
          * positive. By default, all transports in a process share a limit of an eighth of the heap.
          *
          * <p>The limit applies to responses larger than 16 KiB. Smaller responses have a separate limit, which is a
-         * quarter of this value. Both limits apply once to responses for clients, and once to responses for cluster
-         * members.
+         * quarter of this value. Responses to clients and responses to cluster members are counted separately, and each
+         * kind may use the full limits.
          */
         public Builder maxAnswerBytes(long value) {
             require(value > 0, "maxAnswerBytes", value, "must be more than 0");

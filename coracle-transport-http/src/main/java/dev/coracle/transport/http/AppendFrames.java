@@ -33,7 +33,10 @@ final class AppendFrames {
 
     private AppendFrames() {}
 
-    /** Returns the term and last index of an append, from which the next append would continue. */
+    /**
+     * Returns the position that an append message leaves the stream at: the message's term and the index of its last
+     * entry. The next append can use the short frame format if it starts at this position.
+     */
     private static EntryId after(Message message) {
         List<Entry> entries = message.entries();
         return new EntryId(
@@ -111,7 +114,7 @@ final class AppendFrames {
         private EntryId position = NOWHERE;
         private Piece awaited = Piece.KIND;
 
-        // The state of the frame that is being decoded.
+        // The next three fields describe the frame that is currently being decoded.
         private List<Entry> entries = List.of();
         private long entriesLeft;
         private long frameBytes;

@@ -92,7 +92,10 @@ abstract class FrameDecoder {
      */
     abstract int take(ByteBuffer piece, List<Message> out) throws CodecException;
 
-    /** Reads the length of a message or an entry. */
+    /**
+     * Reads the length field that precedes a message or a log entry, and checks it against the frame size limit.
+     * {@code already} is the number of bytes that the frame has used so far.
+     */
     final int length(ByteBuffer piece, String field, long already) throws CodecException {
         long length = piece.getLong(piece.position());
         if (length < 0 || length > maxFrameBytes - already) {

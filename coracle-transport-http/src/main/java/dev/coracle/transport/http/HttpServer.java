@@ -247,8 +247,8 @@ final class HttpServer {
             connection.refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "the node is starting");
             return null;
         }
-        // Mark the connection as admitted now. Otherwise the connection limit could evict it during a long POST, before
-        // its message has arrived and been validated.
+        // Register the connection as an accepted client now, without waiting for the request body. The connection limit
+        // evicts connections that are not accepted yet, so it could otherwise close this one during a long POST.
         connection.place.admitClient(true);
         Sender sender = new Sender(context, peers, headers, connection);
         return snapshot

@@ -72,7 +72,8 @@ final class StreamWriter {
         current = null;
         link.deactivate("stream " + type.path + " to it: " + trouble);
         link.dropAll(queue);
-        // Report a loss, because the latest messages may not have arrived.
+        // Report lost messages even if the queue was empty, because the messages written last may not have reached the
+        // peer.
         link.drop();
     }
 
@@ -108,8 +109,8 @@ final class StreamWriter {
 
     private ByteBuf nextBatch(Attached attached) {
         Queued first = queue.remove();
-        // Allocate a little extra for framing. The buffer may still have to grow, because the append stream uses longer
-        // length fields for entries than protobuf does.
+        // Allocate the message's protobuf size plus a little extra for framing. The buffer may still have to grow,
+        // because the frame format for appends uses longer length fields than protobuf does.
         ByteBuf batch = attached.channel.alloc().buffer(first.sizeBytes() + LEAST_BUFFER_BYTES);
         Queued next = first;
         do {

@@ -82,7 +82,8 @@ final class DumpProtobuf {
         requireType(wireType == BYTES ? BYTES : VARINT, field);
         delimited();
         long listEnd = to;
-        // As in Go, the last varint may extend beyond the list, because only the message's end is checked.
+        // The last varint of a packed list may extend beyond the list's end. This matches etcd's Go parser, which
+        // checks only against the end of the whole message.
         while (at < listEnd) {
             sink.accept(rawVarint());
         }
@@ -93,12 +94,12 @@ final class DumpProtobuf {
         void accept(long number);
     }
 
-    /** Returns the start offset of the last bytes field. */
+    /** Returns the start offset of the content of the most recently read bytes field. */
     long from() {
         return from;
     }
 
-    /** Returns the end offset of the last bytes field. */
+    /** Returns the end offset of the content of the most recently read bytes field. */
     long to() {
         return to;
     }

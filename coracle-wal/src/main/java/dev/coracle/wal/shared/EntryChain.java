@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * memory. This class is not thread-safe.
  */
 final class EntryChain {
-    /** The terms of the entries, starting with the base, which is the entry before the first readable one. */
+    /**
+     * The terms of the entries. They start with the term of the base entry, which directly precedes the first readable
+     * entry.
+     */
     private final TermIndex terms;
 
     /**
@@ -63,7 +66,7 @@ final class EntryChain {
         return lastIndex() - tail.size() + 1;
     }
 
-    /** Returns the entries in memory up to an index. */
+    /** Returns the in-memory entries up to and including the given index. */
     List<Entry> tailUpTo(long index) {
         return tail.subList(0, (int) Math.max(0, index + 1 - tailIndex()));
     }

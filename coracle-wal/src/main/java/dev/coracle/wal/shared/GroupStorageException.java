@@ -35,7 +35,7 @@ public final class GroupStorageException extends StorageException {
         return temporary;
     }
 
-    /** Returns the key of the group that failed. */
+    /** Returns the numeric ID under which the shared log stores the failed group. */
     public long group() {
         return group;
     }

@@ -41,8 +41,9 @@ final class Journal {
     private long lastIndex;
 
     /**
-     * The index of the last synced journal entry. The commit index that is written to the journal never exceeds it.
-     * Otherwise a crash could keep the commit index but lose its entry, and the log would refuse to open.
+     * The index of the last journal entry that has been synced. The commit index that is written to the journal never
+     * exceeds this index. Otherwise, after a crash, the commit index could refer to an entry that was lost, and the log
+     * would refuse to open.
      */
     private long syncedIndex;
 
@@ -54,7 +55,10 @@ final class Journal {
 
     private volatile @Nullable StorageException failure;
 
-    /** A preallocated exception, because it is needed when the heap is full. */
+    /**
+     * The failure to report after an error such as {@code OutOfMemoryError} has interrupted a write. It is allocated in
+     * advance, because the heap may be full at that point.
+     */
     private final StorageException interrupted = new StorageException(
             "a write to the shared log was interrupted by an error, such as a full heap. Start the host again");
 
@@ -88,8 +92,8 @@ final class Journal {
 
     boolean makeRoom(long bytes) throws StorageException {
         long total = next.size() + bytes;
-        // Add the header overhead for each journal entry that these records may be split into. Any two consecutive
-        // entries hold at least entryBytes together, which limits their number.
+        // The records may be split into several journal entries, so add overhead for each entry. The number of entries
+        // is bounded, because any two consecutive entries together hold at least entryBytes.
         long needed = total + (total / entryBytes + 1) * SLACK_BYTES;
         try {
             return wal.makeRoom(walGroup, needed);
@@ -137,11 +141,11 @@ final class Journal {
     }
 
     /**
-     * Records that the journal's snapshot at {@code index} is complete, and allows the journal entries that it covers
-     * to be deleted. The snapshot's file must already be durable.
+     * Records that a snapshot of the journal is complete, and allows the journal entries up to {@code index} to be
+     * deleted. The snapshot must cover those entries, and its file must already be durable.
      */
     void recordSummary(long index, long coveredWeight) throws StorageException {
-        // Write the pending records first, so that the sync of the snapshot record makes them durable too.
+        // Append the pending records first, so that the sync below makes them durable too.
         flush();
         try {
             wal.append(walGroup, new HardState(TERM, 0, syncedIndex), List.of());
@@ -198,7 +202,10 @@ final class Journal {
         }
     }
 
-    /** Refuses all further writes, and returns the reason. */
+    /**
+     * Marks the journal as failed, so that it refuses all further writes. Returns {@code cause} for the caller to
+     * throw.
+     */
     private StorageException fail(StorageException cause) {
         failure = cause;
         return cause;

@@ -9,11 +9,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * A read-only view of one group's log for tools, from either a shared log or a standalone log.
+ * A read-only view of one Raft group's log, for use by tools. The log may be part of a host's shared log, or belong to
+ * a standalone member.
  *
- * @param snapshot the newest committed and undamaged snapshot, or the empty one
+ * @param snapshot the newest snapshot that is committed and undamaged, or empty metadata if there is none
  * @param snapshots the directory of the snapshot files
- * @param files the number of segments or entry files
+ * @param files the number of files that contain the log's entries
  */
 public record LogContents(
         HardState hardState,

@@ -6,17 +6,18 @@ import dev.coracle.wal.WalOptions;
  * The thresholds of a {@link SharedLogStore}.
  *
  * @param journal the options of the journal, which is the write-ahead log that all groups share
- * @param summaryBytes the amount of new journal data, including a heap overhead per record, that triggers a compaction
- *     of the journal. {@link SharedLogStore#makeRoom} refuses writes at twice this amount
+ * @param summaryBytes the amount of new journal data that triggers a compaction of the journal. Each record counts with
+ *     its size plus its heap overhead. {@link SharedLogStore#makeRoom} refuses writes at twice this amount
  * @param fileBytes the size at which a group starts a new entry file. It also starts a new file once the obsolete
  *     entries in the current file exceed 1/32 of this size
- * @param minFilingBytes the minimum total size of a group's committed entries for a compaction to move them to the
- *     group's own files. Smaller amounts are stored in the journal's snapshot
+ * @param minFilingBytes the threshold for moving entries out of the journal. A compaction moves a group's committed
+ *     entries to the group's own files only if their total size is at least this value. Otherwise it stores them in the
+ *     journal's snapshot
  */
 public record SharedLogOptions(WalOptions journal, long summaryBytes, int fileBytes, int minFilingBytes) {
     /**
-     * The default options. They use the default write-ahead log options, compact the journal every 32 MiB, and use
-     * entry files of 8 MiB that grow by at least 2 KiB at a time.
+     * The default options. The journal has the default write-ahead log options, and is compacted after every 32 MiB. A
+     * group's entry files are 8 MiB in size, and entries are moved to them only in amounts of at least 2 KiB.
      */
     public static final SharedLogOptions DEFAULTS = of(WalOptions.DEFAULTS, Long.MAX_VALUE);
 

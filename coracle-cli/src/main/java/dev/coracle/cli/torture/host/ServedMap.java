@@ -13,8 +13,8 @@ interface ServedMap {
     Answer readStale(long key);
 
     /**
-     * Returns, for each part of the map, its number of entries and their hash, separated by a space. The reads are
-     * linearizable.
+     * Reads each part of the map linearizably, and returns one string per part. A string contains the part's number of
+     * entries, a space, and a hash of the entries.
      */
     List<String> summaries(List<PlacementStatus.Group> shards);
 }

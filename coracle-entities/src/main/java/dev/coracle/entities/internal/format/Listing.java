@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.format;
 import dev.coracle.Codec;
 import java.util.List;
 
-/** One shard's part of a page, in row key order. */
+/** The rows that one shard contributes to a page of a paginated listing, sorted by row key. */
 public record Listing(List<Item> items, boolean hasMore) {
     public static final Codec<Listing> CODEC = Codec.records(Listing.class);
 

@@ -12,8 +12,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the timers and messages of one batch. Each is removed in the same batch that contains its command's changes, or
- * its compensating command if it was refused, so it takes effect exactly once.
+ * Runs a shard's pending timers and messages, and adds their changes to the batch that the leader will propose. The
+ * same batch also removes each timer or message that ran, so each takes effect exactly once. If the item's command is
+ * refused, the batch contains the compensating command instead of the command's changes.
  */
 record TimerAndMessageRunner(
         DecidingStateMachine.Turn<?, ?> turn,
@@ -24,9 +25,9 @@ record TimerAndMessageRunner(
         PausedCommandClasses paused,
         boolean isOutage) {
     /**
-     * Handles the crash marker, which names the timer or message that a leader was about to run. If this leader set the
-     * marker, the item is run now. If an earlier leader set it and did not finish, the item is set aside as suspected
-     * of causing a crash.
+     * Handles the crash marker. Before a leader runs a timer or message that might crash it, the leader records that
+     * item in the marker. If this leader wrote the marker, this method runs the item. If an earlier leader wrote it,
+     * that leader may have crashed while running the item, so the item is set aside as a suspect.
      *
      * @return true if the item is suspected of causing a crash, in which case nothing else may run in this batch
      */
@@ -71,8 +72,9 @@ record TimerAndMessageRunner(
                 if (!paused.includes(job) && !isOrphan(job)) {
                     return job;
                 }
-                // This suspected item is paused or its entity was deleted. Set it aside or remove it now, because other
-                // shards wait for as long as it is first in the retry queue.
+                // This job is suspected of crashing a leader, but cannot run because it is paused or its entity was
+                // deleted. Set it aside or remove it now. While a suspected job is first in the retry queue, other
+                // shards must wait.
                 step(lane);
             }
         }
@@ -80,8 +82,8 @@ record TimerAndMessageRunner(
     }
 
     /**
-     * Handles the first timer or message in the given queue, and returns whether more items of that queue can be
-     * handled in this batch.
+     * Handles the first timer or message in the given queue. Returns true if the caller may continue with the queue's
+     * next item before it proposes the current batch of changes.
      */
     boolean step(TimerOrMessageJob.Lane lane) {
         TimerOrMessageJob job = jobs.first(lane);
@@ -105,8 +107,8 @@ record TimerAndMessageRunner(
             mark(job);
             return false;
         } else if (!maybeRun(job)) {
-            // Never skip a message in the inbox. It must stay there, because the inbox's size is what applies
-            // backpressure to the senders.
+            // The job could not run. If it is a message in the inbox, never skip it. The message must stay in the
+            // inbox, because a full inbox is what slows the senders down.
             if (!isOutage || lane == TimerOrMessageJob.Lane.INBOX) {
                 return false;
             }
@@ -116,8 +118,9 @@ record TimerAndMessageRunner(
     }
 
     /**
-     * Records in the batch that this timer or message will run first in the next batch, so that a crash can be
-     * attributed to it. Does nothing if another item is already recorded.
+     * Writes a crash marker into the current batch. The marker announces that the given timer or message will run first
+     * in the next batch. If the leader then crashes, its successor knows which item was running. Does nothing if the
+     * batch already has a marker.
      */
     void mark(TimerOrMessageJob job) {
         if (batch.mark == null) {

@@ -10,12 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Buffers the row changes, timers and effects of one command. None of them reaches the batch before {@link #commit}.
+ * Buffers the row changes, timers, events and messages of one command. {@link #commit} adds them to the batch of
+ * changes that the leader will propose.
  */
 public final class CommandChangeBuffer {
     /**
-     * The estimated size that a timer or a cleanup task adds to a batch, excluding its key. The key is counted
-     * separately, because it appears in up to three rows.
+     * The estimated number of bytes by which one timer or cleanup task enlarges the proposed log entry. The estimate
+     * excludes the timer's or task's key, which is counted separately because it appears in up to three rows.
      */
     private static final int STEP_OVERHEAD_BYTES = 160;
 
@@ -67,7 +68,10 @@ public final class CommandChangeBuffer {
         charge(3L * row.length + valueBytes + STEP_OVERHEAD_BYTES);
     }
 
-    /** Adds to the command's size, and fails the command if it exceeds the limit. */
+    /**
+     * Adds {@code bytes} to the total size of the command's changes. Fails the command if the total exceeds
+     * {@code Batch.MAX_COMMAND_BYTES}.
+     */
     void charge(long bytes) {
         otherBytes += bytes;
         long all = rows.bytes() + outgoing.bytes() + otherBytes;

@@ -42,7 +42,7 @@ public final class ExpiredRowSweeper {
         keys++;
     }
 
-    /** Schedules the removal of a deleted entity's rows, starting at the given key. */
+    /** Schedules the removal of a deleted entity's rows. {@code from} is the row key at which the removal starts. */
     public void sweepLater(byte[] from) {
         index.add(nowMillis, ids.getAsLong(), from);
     }

@@ -10,7 +10,10 @@ import java.util.Arrays;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** A shard's received messages in log order, as one batch sees them. Messages are removed only from the front. */
+/**
+ * The queue of messages that a shard has received but not yet processed, in log order. It reflects the uncommitted
+ * changes of the batch that the leader is building. Messages are removed only from the front.
+ */
 public final class ShardMessageInbox {
     private static final int PAGE = 64;
 

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that the shard will have if the batch under construction is accepted. A new instance is created for each
- * batch.
+ * A shard's state including the uncommitted changes that the leader is collecting for its next log entry (a batch). A
+ * new instance is created for each batch.
  */
 public final class UncommittedBatchState {
     public final UncommittedRowOverlay rows;
@@ -32,8 +32,8 @@ public final class UncommittedBatchState {
     public final DueTimeIndex lineIndex;
 
     /**
-     * The part of the retry index that holds the paused timers and messages. All its entries count as due, so that they
-     * can be examined when a pause ends.
+     * The index of the paused timers and messages, which is stored as a part of the retry index. Every entry of this
+     * index is treated as due, so that all of them can be examined when a pause ends.
      */
     public final DueTimeIndex pausedIndex;
 
@@ -76,7 +76,10 @@ public final class UncommittedBatchState {
         return ++lastId;
     }
 
-    /** Returns the number of messages in the inbox, plus one entity's blocked messages, plus the parked jobs. */
+    /**
+     * Returns the number of waiting timers and messages. This is the sum of the messages in the shard's inbox, the
+     * blocked messages of the given entity, and the shard's parked jobs.
+     */
     public long waitingJobs(String entity) {
         return head.received() - inbox.taken + lines.length(entity) + parking.count;
     }
@@ -85,12 +88,18 @@ public final class UncommittedBatchState {
         return rows.bytes() + outgoing.bytes();
     }
 
-    /** Returns true if the batch changes the shard. IDs that rolled-back commands have consumed do not count. */
+    /**
+     * Returns true if this batch changes the shard's state. An increase of the shard's ID counter alone is not a
+     * change, because commands that were rolled back also increase it.
+     */
     public boolean hasChanges() {
         return bytes() > 0 || !progress(head.progress().lastId()).equals(head.progress());
     }
 
-    /** Returns the next future time at which something may be due, or {@code Long.MAX_VALUE}. */
+    /**
+     * Returns the earliest future time at which a timer, a retry or a cleanup task may become due. Returns
+     * {@code Long.MAX_VALUE} if none is scheduled.
+     */
     public long nextDueMillis() {
         return Stream.of(timerIndex, retryIndex, choreIndex)
                 .mapToLong(index -> index.position().timeMillis())

@@ -16,7 +16,10 @@ final class UnaryListener<T> extends CallListener {
     private final Methods.Unary<T> method;
     private @Nullable T request;
 
-    /** The pending response. Null before the request arrives, and after the response has been sent or dropped. */
+    /**
+     * The future of the call's response. It is null before the request arrives. It becomes null again when the response
+     * has been sent or dropped.
+     */
     private @Nullable CompletableFuture<Response> answer;
 
     private int waitingTicks;

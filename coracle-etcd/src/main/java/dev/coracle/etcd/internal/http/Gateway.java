@@ -66,7 +66,7 @@ public final class Gateway {
     /**
      * Creates a gateway.
      *
-     * @param tick the unit of all timeouts, which is a second except in tests
+     * @param tick the unit in which all timeouts are measured; one second, except in tests
      */
     public Gateway(Methods methods, Probes probes, Limits limits, Duration tick) {
         this.methods = methods;

@@ -63,9 +63,10 @@ final class RequestBody {
     }
 
     /**
-     * The next message of the complete body. As in etcd, an empty body is a message without fields.
+     * Returns the next request message in the body, which must have been received completely. As in etcd, an empty body
+     * counts as one message without fields.
      *
-     * @throws io.grpc.StatusRuntimeException if it is malformed or too large
+     * @throws io.grpc.StatusRuntimeException if the message is malformed or too large
      */
     byte[] next() {
         JsonRequests rest = Objects.requireNonNullElseGet(messages, () -> new JsonRequests(type, bytes, length));

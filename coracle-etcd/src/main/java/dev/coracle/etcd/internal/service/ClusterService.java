@@ -75,9 +75,10 @@ public final class ClusterService {
      * Lists or disarms alarms. The only alarm is {@code NOSPACE}. It is active for as long as the store refuses to
      * grow, so disarming it has no effect.
      *
-     * <p>The alarm is hidden from health checks, because a full store still serves reads, renewals and deletions, and
-     * all members would be taken out of service at once. {@code etcdctl endpoint health} reads the key {@code health}
-     * and then fails on any alarm, so no alarm is reported to a connection that has just read that key.
+     * <p>The alarm is hidden from health checks. A full store still serves reads, lease renewals and deletions, but a
+     * failing health check would take all its members out of service at once. {@code etcdctl endpoint health} first
+     * reads the key {@code health}, and then fails if any alarm is listed. A connection that has just read that key is
+     * therefore told that there is no alarm.
      */
     private CompletableFuture<Response> alarms(long action, Call call) {
         if (action != LIST_ALARMS && action != DISARM) {

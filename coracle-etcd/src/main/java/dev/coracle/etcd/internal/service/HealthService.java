@@ -38,7 +38,10 @@ public final class HealthService {
         return Response.of(out -> out.int64(1, service.isEmpty() ? SERVING : SERVICE_UNKNOWN));
     }
 
-    /** Sends the status once, and stays open until the server closes. */
+    /**
+     * Handles the health service's streaming {@code Watch} call. It sends the serving status once, and keeps the stream
+     * open until the server closes.
+     */
     private record Watch(Call call) implements StreamHandler {
         @Override
         public void onRequest(byte[] request) throws CodecException {

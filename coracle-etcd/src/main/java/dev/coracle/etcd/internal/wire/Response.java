@@ -11,7 +11,7 @@ public interface Response {
 
     void writeTo(OutputStream target) throws IOException;
 
-    /** The protobuf message with these fields. */
+    /** Returns a response that encodes the fields of {@code body} as a protobuf message. */
     static Response of(Body body) {
         Measured<Body> fields = Body.CODEC.measure(body);
         return new Response() {

@@ -18,16 +18,16 @@ public record ClockComparisonPeers(Supplier<List<Member>> members, Caller caller
     private static final int MIN_VOTERS = 3;
     private static final int MAX_OTHER_HOSTS = 4;
 
-    /** The addresses of the hosts of a hosted group, and the caller that reaches them. */
+    /** The means to contact other hosts: their addresses, and the RPC client that sends requests to them. */
     public record Hosts(GroupAddressBook contacts, Caller caller) {}
 
     /**
-     * The peers for one comparison of clocks.
+     * The peers with which a member compares its clock in one round.
      *
-     * @param addresses the addresses of all peers that are asked, by ID
-     * @param voters the peers whose responses count
-     * @param areHosts whether the peers are hosts outside the group; the group must then also work if they do not
-     *     respond
+     * @param addresses the addresses of all peers that are asked for their time, by ID
+     * @param voters the IDs of the peers whose times are used in the comparison
+     * @param areHosts whether the peers are other hosts rather than members of the group. The group must keep working
+     *     if such peers do not respond
      */
     record Choice(Map<Long, String> addresses, List<Long> voters, Caller caller, boolean areHosts) {}
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class EffectProcessingThread implements AutoCloseable {
     private final Supplier<World.Worker> factory;
 
-    /** Guarded by this, like {@link #closed}. */
+    /** The worker thread, or null before its first use. This field and {@link #closed} are guarded by {@code this}. */
     private World.@Nullable Worker worker;
 
     private boolean closed;
@@ -31,7 +31,10 @@ public final class EffectProcessingThread implements AutoCloseable {
         }
     }
 
-    /** Returns a reply that can be completed on any thread, and whose callbacks run on this worker. */
+    /**
+     * Returns a {@code Reply} that any thread may complete. Completing it runs {@code next} or {@code onFailure} on the
+     * effect processing thread.
+     */
     <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
         return ReplyCallbacks.<T>of(
                 result -> schedule(() -> next.accept(result), 0),

@@ -6,14 +6,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs the removal of expired idempotency keys that new keys have not already removed. Confined to the leader's worker,
- * except for {@link #hasWork}.
+ * Proposes log entries that remove expired idempotency keys. Commands with a new key also remove some expired keys, and
+ * this class removes the rest. Only the leader's effect processing thread may use this class, except for
+ * {@link #hasWork}.
  */
 public final class IdempotencyKeyExpirer {
     /** The maximum number of keys that one entry removes, so that the entry occupies the applier only briefly. */
     private static final int KEYS_PER_ENTRY = 4096;
 
-    /** The delay after a key's expiry, so that one entry removes all keys that expire within this time. */
+    /**
+     * How long the removal of an expired key is delayed. The delay lets one log entry also remove the keys that expire
+     * in the meantime.
+     */
     private static final long DELAY_MILLIS = 1000;
 
     /** The maximum sleep time, which bounds the delay when the clock is set forward. */
@@ -36,9 +40,10 @@ public final class IdempotencyKeyExpirer {
     }
 
     /**
-     * Logs the removal of expired keys, or schedules a wake-up for the next expiry.
+     * Proposes a log entry that removes the expired keys. If no removal is due yet, schedules a wake-up for the time
+     * when one will be.
      *
-     * @param again requests another call of this method
+     * @param again a callback that makes the caller invoke this method again
      */
     void advance(Runnable again) {
         long firstMillis = proposing || !state.isRecording()

@@ -66,9 +66,13 @@ public final class IncomingMessageHandler<C> {
         this.proposals = proposals;
     }
 
-    /** Validates a batch with the application's codec and command check, and logs its messages. */
+    /**
+     * Validates a batch of incoming messages with the application's codec and command check, and proposes a log entry
+     * for each message.
+     */
     void take(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply) {
-        // The applied state is safe to report even on a lagging new leader, because applied entries are committed.
+        // Look up the last message that this group has applied from the sender. Even a new leader that lags behind may
+        // acknowledge that message, because applied entries are committed.
         DeliveryReceipt known = state.receiptFor(delivery.sender());
         EffectMemoryLimits.Part full = fullFor(delivery, true);
         Failure refusal = refusalOf(delivery);
@@ -104,7 +108,7 @@ public final class IncomingMessageHandler<C> {
             MessagePayload message = MessagePayload.decode(item.payload());
             return message.isReturn() || check(message).room();
         } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
-            return true; // The message will be returned to its sender, which needs memory.
+            return true; // The message will be bounced to its sender, which takes memory.
         }
     }
 

@@ -14,13 +14,14 @@ import org.jspecify.annotations.Nullable;
  * Consecutive messages in transit from one group's leader to another group's leader.
  *
  * @param sender the ID of the sending group
- * @param predecessor the message that precedes the first one; null if the first message may follow any other
+ * @param predecessor the ID of the message that was sent directly before this batch; null if the recipient need not
+ *     check for a gap
  * @param fill the fraction of its memory limit that the sender uses; a full recipient accepts messages only from a
  *     sender that is at least as full
  * @param messages at least one message; only the IDs and payloads are transmitted
- * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 if the sending host has
- *     format level 7
- * @param recipientCluster the recipient's cluster ID, according to the sender's catalogue
+ * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 if the sending host uses
+ *     the older data format version 7
+ * @param recipientCluster the recipient's cluster ID, according to the sender's catalogue of groups
  */
 public record InterGroupMessageBatch(
         long sender,

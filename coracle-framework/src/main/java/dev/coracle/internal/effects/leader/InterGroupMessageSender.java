@@ -63,8 +63,9 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
                 .orElse(0);
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
         Reply<DeliveryReceipt> checked = ReplyCallbacks.onDone(reply, receipt -> check(batch, target, receipt, reply));
-        // First make sure that all hosts have the application version that the messages need. An older leader of the
-        // recipient could not decode them, and would return them.
+        // Before sending, make sure that all hosts run the application version that the messages need. If the
+        // recipient's leader ran an older version, it could not decode the messages and would return them to the
+        // sender.
         gate.pass(
                 version <= 0
                         ? CompatibilityVersion.NONE

@@ -6,10 +6,10 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * A receiver's confirmation that it has received all events or messages up to and including an ID.
+ * A receiver's confirmation that it has received all events or messages up to and including the ID {@code last}.
  *
- * @param mark the receiving group's {@linkplain BackupBarriers backup mark}, which is the number of its latest
- *     consistent backup; 0 for a publisher
+ * @param mark the {@linkplain BackupBarriers number} of the receiving group's latest consistent backup; 0 if the
+ *     receiver is an event publisher rather than a group
  */
 public record DeliveryReceipt(EffectId last, long mark) {
     public static final DeliveryReceipt NONE = new DeliveryReceipt(EffectId.NONE, 0);

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the log entries about effects. The outcome depends only on the log, and not on this member's settings or
- * clock.
+ * Applies the log entries that manage events, messages, timers and idempotency keys. The outcome depends only on the
+ * log, and not on this member's settings or clock.
  */
 public final class EffectEntryApplier<C, R extends @Nullable Object> implements EffectStateHandler<C, R> {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -41,8 +41,8 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     private final @Nullable ActiveStateMachine<C, R> active;
 
     /**
-     * Whether the state machine produces effects and, according to its settings, has done so since the cluster's first
-     * command.
+     * Whether the application has used effects (events, messages and timers) since the cluster's first command,
+     * according to its settings.
      */
     private final boolean activeFromStart;
 
@@ -180,7 +180,8 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
 
     private void compare(EffectLogEntry.Digest entry, long index) {
         if (state.digests.isNext(entry)) {
-            // Check the digest first, because a leader carries out the effects as soon as they count as recorded.
+            // Compare this member's effects with the logged digest before marking them as recorded. A leader carries
+            // out effects as soon as they are marked, so a mismatch must be detected first.
             detector.onDigest(entry, index, state.digests.agreesWith(entry));
             synchronized (state) {
                 state.digests.recordTo(entry.last());
@@ -229,8 +230,9 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     }
 
     /**
-     * Returns the pending messages for a missing recipient to this group. Each message becomes a timer, so that its
-     * return is applied as a separate command. Messages that were themselves returns are dropped.
+     * Handles a recipient that does not exist, by bouncing its pending messages back to this group, which sent them.
+     * Each bounced message is stored as a timer, so that it is later applied as a separate command. A pending message
+     * that is itself a bounce is dropped.
      */
     private void abandon(EntryInfo entry, EffectLogEntry.Abandon abandon) throws MalformedException {
         String reason = state.outboxes.recipients().containsKey(abandon.recipient())
@@ -272,7 +274,10 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
         state.used = true;
     }
 
-    /** Fires a timer if the entry allows it, and returns whether a timer fired. */
+    /**
+     * Applies a log entry that requests the firing of a timer. Returns true if a timer fired, and false if no pending
+     * timer qualified.
+     */
     private boolean fire(EntryInfo entry, EffectLogEntry fire, Commands<R> commands) throws MalformedException {
         PendingEffect timer = takeTimer(fire, millisOf(entry));
         if (timer == null) {
@@ -355,8 +360,9 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     }
 
     /**
-     * Queues a refused message for return to its sender. The returned message uses the sender's shard number as its key
-     * hash, so that it is routed to that shard, in order with the other messages for it.
+     * Queues a refused message for return to its sender. Messages are routed to shards by their key hash. The returned
+     * message gets the sender's shard number as its key hash, so it reaches the sending shard, in order with the other
+     * messages to that shard.
      */
     private void queueReturn(EntryInfo entry, String sender, MessagePayload refused, String reason) {
         long shard = GroupNames.numberOf(sender);
@@ -403,10 +409,15 @@ public final class EffectEntryApplier<C, R extends @Nullable Object> implements 
     }
 
     /**
-     * Returns whether a snapshot may be taken now. If the application has always had effects, snapshots must wait until
-     * effects are enabled in the log, because an earlier snapshot would look as if the application had run without
-     * them. Snapshots must also wait while this member's effects differ from the log, or are still being verified after
-     * a restart.
+     * Returns whether a snapshot may be taken now. Snapshots must wait in these cases:
+     *
+     * <ul>
+     *   <li>The application has always used effects (events, messages and timers), but the log entry that enables them
+     *       has not been applied yet. A snapshot would then wrongly suggest that the application once ran without
+     *       effects.
+     *   <li>The effects that this member produced differ from those recorded in the log.
+     *   <li>This member has restarted, and is still comparing its effects with the log.
+     * </ul>
      */
     @Override
     public boolean mayPin() {

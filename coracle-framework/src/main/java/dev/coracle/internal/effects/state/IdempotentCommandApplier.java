@@ -52,7 +52,8 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
             return repeat(known, fingerprint);
         }
         if (state.isClosed(nowMillis)) {
-            // Do not store this refusal under the key, because the deletion may still fail.
+            // The group is closed because it is about to be deleted. Do not store this refusal as the key's outcome:
+            // the deletion may still fail, and a retry must then be able to succeed.
             return new ClientSessionTable.Outcome.Refused(Failure.Kind.REFUSED_CONFIG, EffectState.CLOSED);
         }
         ClientSessionTable.Outcome outcome;

@@ -17,8 +17,8 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Reads a snapshot and the log entries after it, without a state machine, to find a group's ID as an event source and
- * an upper bound on the IDs of its events.
+ * Finds two values in a group's stored data: the source ID under which the group publishes events, and an upper bound
+ * on the IDs of those events. It reads a snapshot and the later log entries, and needs no state machine.
  */
 public final class LastEventIdFinder {
     private EffectSourceIdentity origin = EffectSourceIdentity.NONE;
@@ -35,8 +35,8 @@ public final class LastEventIdFinder {
     }
 
     /**
-     * Reads the group's origin from the data after a snapshot's header, and returns a stream that still contains all of
-     * that data.
+     * Reads the group's event source identity from {@code rest}, which is the snapshot's data after its header. Returns
+     * a stream from which all of {@code rest} can be read again.
      */
     public InputStream readSnapshot(EntryId snapshot, SnapshotHeader head, InputStream rest) throws IOException {
         last = snapshot;
@@ -46,7 +46,7 @@ public final class LastEventIdFinder {
         InputStream buffered = new BufferedInputStream(rest);
         buffered.mark(Integer.MAX_VALUE);
         DataInputStream effects = ChunkedSnapshotSection.readFrom(buffered);
-        // The origin follows the version, in all versions.
+        // Skip the version byte. In every format version, the event source identity comes next.
         effects.skipNBytes(1);
         origin = EffectSourceIdentity.read(effects);
         buffered.reset();
@@ -57,8 +57,8 @@ public final class LastEventIdFinder {
 
     public void readEntry(Entry entry) {
         byte[] data = entry.data();
-        // Skip entries without a timestamp, which a restore or a recovery adds. Their term is higher than that of the
-        // lost events, so the upper bound would wrongly include those events.
+        // Skip entries that have no timestamp. A restore or recovery appends such entries in a new, higher term. Event
+        // IDs are ordered by term, so using such an entry would raise the upper bound above the events that were lost.
         if (entry.type() != EntryType.NORMAL || data == null || data.length == 0 || entry.context() == null) {
             return;
         }
@@ -72,12 +72,15 @@ public final class LastEventIdFinder {
                         0);
             }
         } catch (MalformedException e) {
-            // Ignore an entry that is damaged or has a newer format. Checking the backup's checksum or required version
-            // detects those cases.
+            // The entry is damaged or has a newer format. Ignore it here, because the separate checks of the backup's
+            // checksum and required version detect both cases.
         }
     }
 
-    /** Returns an upper bound on the IDs of the group's events, or empty if the group's commands have no effects. */
+    /**
+     * Returns an upper bound on the IDs of the group's events. Returns an empty optional if the group does not use
+     * events, messages or timers.
+     */
     public Optional<LastEvent> lastEvent(long commit) {
         return origin.active()
                 ? Optional.of(lastEvent(origin.identity(), origin.group(), last, commit))

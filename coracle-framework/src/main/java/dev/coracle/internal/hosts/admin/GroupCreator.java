@@ -36,12 +36,14 @@ public final class GroupCreator {
     private static final int MAX_WAITING = 2 * CatalogueState.MAX_GROUPS;
 
     /**
-     * A request to create a group. If the name still belongs to a deleted group, the request waits only until the time
-     * {@code patienceNanos}. That is before the deadline, so that the caller receives the reason instead of a timeout.
+     * A request to create a group. If a deleted group still occupies the name, the request waits for the name until the
+     * time {@code patienceNanos}, and then fails. That time is earlier than {@code deadlineNanos}, so that the caller
+     * learns the cause instead of getting a timeout.
      */
     private record Request(GroupDeclaration group, long patienceNanos, long deadlineNanos, Reply<VoidResult> reply) {
         /**
-         * Returns this request with the shard count that the hosts declare for its name, if they declare a shard set.
+         * Returns a copy of this request whose shard count is taken from the hosts' configurations. The count is the
+         * highest one that any host declares for the requested name, or 0 if no host declares shards with that name.
          */
         Request asDeclared(HostPlacementInfoSet answers) {
             int shards = answers.declarers(group.name()).values().stream()
@@ -107,8 +109,8 @@ public final class GroupCreator {
     }
 
     /**
-     * Confirms that a group exists by contacting its leader, which works without a majority of the hosts. If that
-     * fails, submits the request as usual.
+     * Checks whether the requested group already exists, by contacting the group's leader. This works even if a
+     * majority of the hosts is down. If the group's existence cannot be confirmed, queues the request for creation.
      */
     private void askExisting(Request request, int shard) {
         List<CatalogueGroupRecord> rows = editor.state().all(request.group.name());
@@ -192,12 +194,12 @@ public final class GroupCreator {
     }
 
     private final class Round {
-        /** The requests of this batch that have not been refused. */
+        /** The creation requests that are being processed together. Refused requests are removed from the list. */
         final List<Request> requests;
 
         /**
-         * The catalogue's next unused replica key at the time when the last create command was proposed. As long as
-         * that key is still unused, the command may yet take effect.
+         * The value that the catalogue's counter of replica keys had when the last create command was proposed. The
+         * command is valid only for that value, so it may still take effect for as long as the counter is unchanged.
          */
         private long proposedKey;
 

@@ -83,7 +83,10 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
                         new DivergenceDetector(replica.hash(), node::id, replica::membership, replica.log()).sparse());
     }
 
-    /** Starts the protocol once the Raft node is running. The preferred leader of a new group begins to campaign. */
+    /**
+     * Starts the protocol. Called once the Raft node is running. If this replica is an initial member and the group's
+     * preferred leader, it begins to campaign.
+     */
     public void start() {
         if (row.firstMembers().contains(node.id()) && row.leaderOrder().indexOf(node.id()) == 0) {
             worker.execute(() -> claim.campaign(Objects.requireNonNull(node.get())));
@@ -98,7 +101,8 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
 
     @Override
     public List<String> warnings() {
-        // Do not warn about the target of a move, which is expected to be a learner for a while.
+        // If this replica is being moved to this host, it is expected to be a learner for a while. Warn about that only
+        // when its promotion is overdue.
         boolean isExpected = row.target() == CatalogueReplicaRecord.hostOf(node.id()) && !promotion.isOverdue();
         List<String> waiting = row.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
         return Stream.concat(waiting.stream(), changer.warnings().stream()).toList();
@@ -116,8 +120,8 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     }
 
     /**
-     * Receives the group's current row of the catalogue, and checks the membership if the row has changed. Called on
-     * the root group's worker with each catalogue state.
+     * Receives the group's current record in the catalogue. If the record has changed, schedules a check of whether the
+     * group's members still match it. Called on the root group's worker thread for each new catalogue state.
      */
     public void onRow(CatalogueGroupRecord current) {
         if (!current.equals(row)) {
@@ -144,8 +148,8 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     }
 
     /**
-     * Transfers the leadership to the preferred member, or to the next one that can take it. Replies with whether the
-     * leadership moved.
+     * Transfers the leadership to the most preferred member that is able to lead. Completes {@code reply} with true if
+     * the leadership moved.
      */
     void balance(long deadlineNanos, Reply<Boolean> reply) {
         LeaderTaskContext local = context.get();

@@ -9,28 +9,30 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The membership changes that a group's leader must make to match the group's catalogue row. The row may be stale, so
- * members that it does not list are left alone.
+ * The membership changes that a group's leader must make so that the group's members match its record in the catalogue.
+ * The record may be stale, so members that it does not list are left alone.
  *
- * @param additions the listed member IDs that the group has never had. Replicas that are already leaving are added too,
- *     and then removed. The recorded removal keeps a leader with an older row from adding them later.
+ * @param additions the IDs of listed members that the group has never had. This includes replicas that are marked as
+ *     leaving, which are added and then removed. The group remembers the removal, so a later leader with a stale record
+ *     cannot add them again.
  * @param removals the leaving members that can be removed now
  * @param removedKeys the keys of the listed replicas that the group has already removed
- * @param hasArrived whether the target of a move is a voter, and no replica remains to be removed
+ * @param hasArrived whether a replica move is complete: the new replica is a voter, and no replica remains to be
+ *     removed
  */
 record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
     static MembershipChangePlan of(CatalogueGroupRecord row, Membership members, long leader) {
         ConfState configuration = members.configuration();
         if (configuration.isJoint()) {
-            // Do nothing: source and target are swapping roles, and the leader leaves the joint configuration
-            // automatically.
+            // A replica move is in progress: the new replica is becoming a voter, and the old one a learner. Do
+            // nothing, because the leader leaves the joint configuration automatically.
             return new MembershipChangePlan(List.of(), List.of(), List.of(), false);
         }
         List<Long> additions = new ArrayList<>();
         List<Long> removals = new ArrayList<>();
         List<Long> removedKeys = new ArrayList<>();
-        // Remove a voter only after its replacements have become voters, so that the log is never on fewer disks than
-        // required.
+        // Remove a voter only after its replacements have become voters. Otherwise the group would temporarily have
+        // fewer copies of its log than required.
         boolean allVote = configuration.voters().containsAll(row.staying());
         ReplicaAssignment assignment = row.assignment();
         boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());

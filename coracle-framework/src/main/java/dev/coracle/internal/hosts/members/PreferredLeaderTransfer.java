@@ -14,9 +14,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Transfers the leadership to the first candidate that is a voter and keeps up. The leader accepts no commands during a
- * transfer, so a candidate must first show that it applies the latest entries within half an election timeout. Any
- * replica of the group can run this.
+ * Transfers the leadership to the first candidate that is a voter and is not lagging. The leader accepts no commands
+ * during a transfer, so the transfer must be quick. A candidate therefore qualifies only if it applies the latest
+ * entries within half an election timeout. Any replica of the group can start the transfer.
  *
  * @param candidates the member IDs, in order of preference
  * @param reply receives whether the leadership moved
@@ -28,7 +28,8 @@ record PreferredLeaderTransfer(
         long deadlineNanos,
         Reply<Boolean> reply) {
     void begin() {
-        // If this replica is the only candidate, this read also shows that it keeps up.
+        // If this replica is the only candidate, the read below also serves as proof that the replica is not lagging.
+        // The read then gets the short deadline of that proof.
         long readDeadlineNanos =
                 candidates.equals(List.of(local.node().id())) ? local.clock().nanoTime() + proofNanos() : deadlineNanos;
         local.node().read(readDeadlineNanos, ReplyCallbacks.onDone(reply, index -> consider(0, index)));

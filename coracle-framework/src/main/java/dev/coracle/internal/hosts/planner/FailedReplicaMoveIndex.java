@@ -30,8 +30,8 @@ final class FailedReplicaMoveIndex {
     }
 
     /**
-     * Returns 0 if no move of the group to the host has failed, and otherwise a rank that is higher for a more recent
-     * failure.
+     * Returns a number that tells how recently a move of the group to the host has failed. The number is higher for a
+     * more recent failure, and is 0 if no such move has failed.
      */
     int rank(CatalogueGroupRecord row, long host) {
         return of(row).stream().map(FailedReplicaMove::host).toList().lastIndexOf(host) + 1;

@@ -78,9 +78,10 @@ final class HostLoadRanking {
     }
 
     /**
-     * Returns whether moving a replica between two hosts improves the balance. The move must even out the replicas of
-     * its group type, or leave those equally balanced and even out the total replica counts. Each such move is a strict
-     * improvement, so rebalancing terminates.
+     * Returns whether moving a replica of the given type from one host to another makes the hosts more evenly loaded.
+     * This is the case if the move narrows the gap between the hosts' counts of replicas of that type. It is also the
+     * case if that gap keeps its size and the gap between their total replica counts narrows. Every such move is a
+     * strict improvement, so rebalancing terminates.
      */
     boolean evensOut(String type, long from, long to) {
         int difference = replicas(from, type) - replicas(to, type);
@@ -92,7 +93,8 @@ final class HostLoadRanking {
     }
 
     /**
-     * Returns the best leader among the given hosts: preferably in the leader zone, and then with the fewest leaders.
+     * Returns the host that should lead a group. Hosts in the zone that is configured for leaders are preferred. Among
+     * those, the host that leads the fewest groups is chosen.
      */
     long bestLeader(Collection<Long> hosts) {
         return hosts.stream()

@@ -17,7 +17,9 @@ public interface GroupTypeRegistry {
     @Nullable
     ReplicaStartSettings planFor(CatalogueGroupRecord row);
 
-    /** Returns the traits of a type, or null if this host does not have the type. */
+    /**
+     * Returns the unchangeable properties of the named group type, or null if the type is not configured on this host.
+     */
     @Nullable
     ImmutableGroupProperties traitsOf(String type);
 

@@ -8,7 +8,10 @@ import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestSubmitterContext;
 import org.jspecify.annotations.Nullable;
 
-/** The {@link RequestSubmitterContext} of a host's own client for one group. */
+/**
+ * The {@link RequestSubmitterContext} for requests that the application on a host sends to one group. The host need not
+ * have a replica of that group.
+ */
 record HostClientRequestContext(LeaderRequestRouter route, ReplicaSlot slot, RaftNodeHolder host)
         implements RequestSubmitterContext {
     @Override

@@ -75,14 +75,14 @@ public final class ReplicaFactory {
     private final HostResourceBudgets budgets;
     private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
 
-    /** The other hosts, shared by this host's clients for all groups. */
+    /** The registry that tracks which other hosts are reachable. All group clients on this host share it. */
     private final MonitoredPeerRegistry peers;
 
     private final ApplyDeadlockGuard guard = new ApplyDeadlockGuard();
 
     /**
-     * The dispatcher for all groups that have no threads of their own, so that one task can complete the futures of
-     * many groups.
+     * The callback dispatcher that is shared by all groups without dedicated threads. Sharing it lets one task complete
+     * the futures of many groups.
      */
     private final CallbackDispatcher sharedCallbacks;
 
@@ -119,8 +119,8 @@ public final class ReplicaFactory {
         timer = rootResources.timer;
         clock = rootResources.timing.clock();
         random = new SplittableRandom(root.random().nextLong());
-        // Use the reserved threads, because these callbacks also serve groups that must never wait behind other groups'
-        // state machines.
+        // Run the shared callbacks on the reserved threads instead of the common pool. Some groups that use these
+        // callbacks must never be delayed by the state machines of other groups.
         World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
         peers = new MonitoredPeerRegistry(
@@ -169,8 +169,8 @@ public final class ReplicaFactory {
     }
 
     /**
-     * Starts a replica without waiting for it. If the start fails, the result's lifecycle is stopping and has the
-     * reason.
+     * Starts a replica without waiting for it. If the start fails, the returned replica's {@code lifecycle} is
+     * stopping, and reports the failure as its stop reason.
      */
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
             CatalogueGroupRecord row,
@@ -213,8 +213,9 @@ public final class ReplicaFactory {
                 engine.replica().footprint().setListener(arrival);
                 engine.transfers().reception().onStep(arrival::checkDisk);
             }
-            // Do not trim the sessions of built-in services such as the store, so that the application's groups cannot
-            // crowd those sessions out.
+            // The application's groups share a memory budget for client sessions, and close sessions when it is
+            // exceeded. Exempt built-in services such as the store, so that the application's groups cannot cause their
+            // sessions to be closed.
             if (settings.service == null) {
                 ByteBudget.Share share = budgets.openSessions();
                 var unused = lifecycle.stopped().thenRun(share::close);
@@ -320,7 +321,7 @@ public final class ReplicaFactory {
         return root.identity().clusterId();
     }
 
-    /** Returns whether the cluster of hosts requires at least the given version. */
+    /** Returns whether the minimum version that all hosts must run is at least {@code version}. */
     boolean requires(CompatibilityVersion version) {
         return root.versions().required().covers(version);
     }

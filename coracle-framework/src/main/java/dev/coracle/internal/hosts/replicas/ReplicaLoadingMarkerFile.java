@@ -5,8 +5,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * An empty marker file, {@code loading}, that exists while a moved replica loads its state. If it exists at startup,
- * the state may not have fit in the heap. Older versions ignore it.
+ * An empty marker file named {@code loading}, which exists while a replica that was moved to this host loads its state.
+ * If the file exists at startup, the previous process ended during the load, possibly because the state did not fit in
+ * the heap. Older Coracle versions ignore the file.
  */
 record ReplicaLoadingMarkerFile(Disk disk, Path directory) {
     private static final String NAME = "loading";

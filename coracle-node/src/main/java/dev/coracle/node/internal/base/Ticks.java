@@ -13,8 +13,9 @@ public final class Ticks {
     private final @Nullable Double phase;
 
     /**
-     * The number of ticks that a leader on a shared thread processes per wake-up. A value of 2 can delay a heartbeat by
-     * one tick, so it is used only if the election timeout is long enough to tolerate that.
+     * The number of ticks that a leader processes each time it wakes up, if its event loop shares a thread with other
+     * nodes. A value of 2 can delay a heartbeat by one tick, so 2 is used only if the election timeout is long enough
+     * to tolerate that delay.
      */
     private final int leaderStride;
 
@@ -90,9 +91,9 @@ public final class Ticks {
     }
 
     /**
-     * Lets a non-leader's event loop sleep until the leader's next heartbeat is overdue, so that an idle follower
-     * normally wakes only for messages. Delaying the ticks does not change their effect, because the event loop
-     * processes due ticks before messages.
+     * Lets the event loop of a follower or candidate sleep until the leader's next heartbeat is overdue. An idle
+     * follower then normally wakes up only for messages. Ticks are processed late as a result. This is harmless,
+     * because the event loop processes all due ticks before it handles a message.
      */
     public void restAsFollower(long leaderHeardAtTick) {
         setStride((int) Math.max(1, leaderHeardAtTick + leaderStride + 1 - count));

@@ -108,8 +108,8 @@ public final class StoredLog implements Storage {
     private final List<FetchWork> postponed = new ArrayList<>();
 
     /**
-     * The reason for temporary read failures, or null. Cleared when a read succeeds, or when a tick finds no read in
-     * progress.
+     * The error message of the latest disk read that failed temporarily, or null. It is cleared when a read succeeds,
+     * or when no read is in progress at a tick.
      */
     private @Nullable String readFailure;
 
@@ -162,8 +162,9 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Tells whether the log recorded neither a hard state nor a snapshot at startup. {@link #recoveredState} does not
-     * show this, because it may hold a vote for the configured first leader.
+     * Returns whether the stored log had neither a hard state nor a snapshot at startup. Callers cannot deduce this
+     * from {@link #recoveredState}: for an empty log, that state may be initialized with a vote for the member that is
+     * configured as the first leader.
      */
     public boolean wasEmpty() {
         return wasEmpty;
@@ -230,7 +231,10 @@ public final class StoredLog implements Storage {
         return tailBytes > 0;
     }
 
-    /** Evicts the cached entries up to {@code index}, and further entries if other groups now need the memory. */
+    /**
+     * Evicts the cached entries up to {@code index}. Evicts further entries if the cache exceeds this group's current
+     * share of the process-wide cache budget.
+     */
     public void shrinkCache(long index) {
         evictOldest(0, index);
         fitShare();
@@ -256,8 +260,8 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Tells whether {@link #evictUsed} is worth calling. Evicting from the cache is costly, so this is true only after
-     * enough new entries were appended.
+     * Returns whether enough entries have been appended since the last {@link #evictUsed} call to justify another one.
+     * Eviction is costly, so it should not run after every append.
      */
     public boolean mayHoldUsedEntries() {
         return settings.usedLogCacheBytes < settings.logCacheBytes
@@ -354,10 +358,10 @@ public final class StoredLog implements Storage {
     // ---- reading entries from disk
 
     /**
-     * Handles a finished disk read by keeping its entries for the Raft core. If the read failed temporarily, it is
-     * retried later by {@link #resumeReads}.
+     * Handles a finished disk read. The entries are stored until the Raft core asks for them again. If the read failed
+     * temporarily, {@link #resumeReads} retries it later.
      *
-     * @param core the callback that tells the Raft core to repeat its original request for the entries
+     * @param core a callback that makes the Raft core ask for the entries again
      */
     public void onFetched(FetchWork work, Consumer<EntryFetch> core) {
         while (!waiting.isEmpty() && fetches.offer(waiting.peekFirst())) {

@@ -16,10 +16,11 @@ public sealed interface SnapshotWork {
     /**
      * Tells the snapshot writer to delete snapshots.
      *
-     * @param unrecorded the snapshots to delete because they were stored but never used
-     * @param newest the argument for {@code SnapshotStore.purge}, which deletes old snapshots; null to skip the purge
-     * @param wanted a snapshot that the node is about to install, or null; {@link Cleaned} reports whether it still
-     *     exists after the deletions
+     * @param unrecorded snapshots to delete because they were stored but never used
+     * @param newest the newest snapshot, which is passed to {@code SnapshotStore.purge} to delete old snapshots; null
+     *     to keep the old snapshots
+     * @param wanted a snapshot that the node is about to install, or null. The {@link Cleaned} result tells whether
+     *     this snapshot still exists after the deletions
      */
     record Clean(
             List<EntryId> unrecorded,

@@ -69,7 +69,7 @@ public final class MemberProcess {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Only picocli reads it.
+    @SuppressWarnings("unused") // Only picocli reads this field.
     private boolean help;
 
     @Spec(Spec.Target.MIXEE)
@@ -80,7 +80,10 @@ public final class MemberProcess {
     private final CompletableFuture<Void> told = new CompletableFuture<>();
     private @Nullable HostPort webHost;
 
-    /** Runs the program with the settings of its file, and turns failures into an exit status. */
+    /**
+     * Loads the member's configuration, runs {@code program} with it, and returns the exit status. Converts startup
+     * failures into an error message and an exit status.
+     */
     public int call(Program program) {
         try {
             RaftifyConfig config = settings().config();

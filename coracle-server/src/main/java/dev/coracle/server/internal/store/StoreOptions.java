@@ -95,7 +95,8 @@ public final class StoreOptions extends MemberOptions {
             throw new IllegalArgumentException("--max-state-bytes: " + maxStateBytes + " must not be negative");
         }
         if (maxStateBytes != null && maxStateBytes < LOCK_BYTES) {
-            // Only warn, because such a low limit is a valid way to stop all growth.
+            // Warn instead of failing, because an operator may set such a low limit on purpose, to stop the store from
+            // growing.
             Loggers.STORE.warn(
                     "--max-state-bytes: {} bytes leave hardly any room: even one lock may be refused as full. A number"
                             + " without a unit counts bytes; write a size such as 256MiB",

@@ -13,7 +13,9 @@ import java.util.HexFormat;
 public final class HttpText {
     private HttpText() {}
 
-    /** Serves GET, and HEAD with the same status. */
+    /**
+     * Registers the handler for both GET and HEAD requests to the path, so that both methods return the same status.
+     */
     public static void answerReads(RoutesConfig routes, String path, Handler handler) {
         routes.get(path, handler);
         routes.head(path, handler);

@@ -23,7 +23,7 @@ public final class MemberMeters implements AutoCloseable {
     /**
      * Registers the meters of a member.
      *
-     * @param observer the observer that the member was built with
+     * @param observer the observer that was passed to the member's builder
      */
     public MemberMeters(Raft<?, ?, ?> member, MemberObserver observer, MeterBinder stateMeters) {
         List.of(

@@ -16,14 +16,20 @@ import java.util.function.Supplier;
 public final class StoreResultFuture<T> extends CompletableFuture<T> {
     private final Executor callbacks;
 
-    /** Holds the outcome, and completes no later than this future. The application cannot add callbacks to it. */
+    /**
+     * An internal future that holds the result or failure. It completes first, and the enclosing future completes later
+     * on the callback executor. The application cannot add callbacks to the internal future.
+     */
     final CompletableFuture<T> outcome = new CompletableFuture<>();
 
     public StoreResultFuture(Executor callbacks) {
         this.callbacks = callbacks;
     }
 
-    /** Copies the outcome of a completed future, and hands the callbacks to the callback executor. Idempotent. */
+    /**
+     * Takes over the result or failure of {@code done}, which must be complete. This future's callbacks then run on the
+     * callback executor. Calling this method again has no effect.
+     */
     public void publish(CompletableFuture<T> done) {
         if (done.isCompletedExceptionally()) {
             outcome.completeExceptionally(failureOf(done));
@@ -47,8 +53,9 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
     }
 
     /**
-     * Returns the internal future that holds the outcome. If the outcome is known and no callbacks are waiting, this
-     * future is completed too, so that inherited methods that cannot be overridden see the outcome.
+     * Returns the internal future that holds the result or failure. If that future is complete and no callbacks are
+     * waiting, this method also completes this future. Some inherited methods cannot be overridden, and would otherwise
+     * still see this future as incomplete.
      */
     private CompletableFuture<T> observed() {
         if (outcome.isDone() && !super.isDone() && getNumberOfDependents() == 0) {

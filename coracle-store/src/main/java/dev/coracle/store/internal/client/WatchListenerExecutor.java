@@ -42,7 +42,8 @@ final class WatchListenerExecutor implements Executor {
     }
 
     private void start(Runnable first) {
-        // Drain the queue on this thread, because submitting another task could fail for lack of memory.
+        // One task runs the first step and then all queued steps. Submitting a new task for each step could fail if
+        // memory runs out.
         callbacks.execute(() -> {
             for (Runnable step = first; step != null; step = next()) {
                 try {

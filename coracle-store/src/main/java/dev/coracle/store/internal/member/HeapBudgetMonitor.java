@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the heap sizes of all members for the {@link HeapAdmissionGate}. On the leader, it also compacts the history when
- * that outgrows a heap. Followers collect the sizes too, so that they can report a full store and are ready to lead.
- * Used only on the member's ticker thread.
+ * Collects the heap sizes of all members for the {@link HeapAdmissionGate}. On the leader, it also compacts the store's
+ * revision history when the history no longer fits in some member's heap. Followers collect the sizes too, so that they
+ * can report a full store and are ready to lead. Used only on the thread that runs the member's periodic tasks.
  */
 final class HeapBudgetMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(Store.class);
@@ -25,9 +25,9 @@ final class HeapBudgetMonitor {
     private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The shorter interval at which the members are asked for their heap sizes. It applies while some member has not
-     * been asked yet. It also applies after {@link #URGENT_BYTES} of writes, because a member with a smaller heap may
-     * just have started.
+     * The shortened interval between requests for the members' heap sizes. It applies in two cases. The first is that
+     * some member has not been asked yet. The second is that {@link #URGENT_BYTES} have been written since the last
+     * request; a member with a smaller heap may have started in the meantime.
      */
     private static final long URGENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -36,7 +36,8 @@ final class HeapBudgetMonitor {
     private static final Duration DUTY_TIMEOUT = Duration.ofSeconds(1);
 
     /**
-     * A command that is a no-op in every version. Once it is applied, every earlier command has been applied or lost.
+     * A command that changes nothing, in any version of the store. The leader proposes it as a barrier: once it is
+     * applied, every command proposed before it has either been applied or will never be.
      */
     private static final Request BARRIER = new Request.Age(List.of());
 
@@ -45,7 +46,9 @@ final class HeapBudgetMonitor {
     private final HeapAdmissionGate gate;
     private final MemberHeapSizes heaps;
 
-    /** False if the heap size is unknown, as in most simulations. */
+    /**
+     * Whether this monitor is enabled. It is disabled if this member's heap size is unknown, as in most simulations.
+     */
     private final boolean active;
 
     private long round;
@@ -78,7 +81,8 @@ final class HeapBudgetMonitor {
         boolean allAsked = updateBudgets();
         long admitted = gate.admitted();
         boolean urgent = !allAsked || admitted - admittedWhenAsked >= URGENT_BYTES;
-        // Ask only if there is a leader. Until then, the other members may not have started.
+        // Ask the members for their heap sizes only once a leader is known. Before that, the other members may not have
+        // started.
         if (nowNanos - askedNanos >= (urgent ? URGENT_NANOS : ASK_NANOS)
                 && raft.leader().isPresent()) {
             askedNanos = nowNanos;
@@ -97,7 +101,10 @@ final class HeapBudgetMonitor {
         warn(nowNanos);
     }
 
-    /** Passes the current budgets to the gate, and returns whether all members have been asked for their heap sizes. */
+    /**
+     * Passes the members' current heap budgets to the {@code HeapAdmissionGate}. Returns whether all members have been
+     * asked for their heap sizes.
+     */
     private boolean updateBudgets() {
         List<Member> members = raft.members();
         boolean allAsked = heaps.hasAsked(members);

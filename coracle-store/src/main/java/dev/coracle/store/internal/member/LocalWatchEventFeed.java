@@ -12,19 +12,20 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives watches that are served inside a member's process access to its history. They wait without a deadline, and the
- * caller must limit their number. Thread-safe.
+ * Provides the store's change events to watches that run inside a member's process. Such watches wait for events
+ * without a deadline, so the caller must limit their number. Thread-safe.
  *
- * <p>A watch reads an event shortly after it is woken. The states from just before a compaction are therefore kept for
- * a second or two, so that a compaction in that interval does not end a watch that was up to date.
+ * <p>A watch is woken by an event, and reads the event a moment later. A compaction in between could remove the event,
+ * and so end a watch that was not lagging. To prevent this, the store state from before each compaction is kept for a
+ * second or two.
  */
 public final class LocalWatchEventFeed {
     private static final long KEEP_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int MAX_KEPT = 16;
 
     /**
-     * The maximum heap usage of the states that are retained from before recent compactions. The most recently retained
-     * state does not count toward this limit.
+     * The heap limit for the old store states that are kept briefly after compactions. The newest of these states does
+     * not count toward the limit.
      */
     private static final long MAX_KEPT_BYTES = 4 << 20;
 
@@ -37,10 +38,16 @@ public final class LocalWatchEventFeed {
     private final KeyChangeWaiters waiters;
     private final LockQueueIndex queues;
 
-    /** The states before the latest compactions, oldest first. Guarded by this, like the fields below. */
+    /**
+     * The store's state as it was just before each recent compaction, oldest first. This field and the fields below are
+     * guarded by {@code this}.
+     */
     private final Deque<StoreState> kept = new ArrayDeque<>();
 
-    /** The number of states that have been retained since expired states were last released. */
+    /**
+     * The number of states added to {@code kept} since the last sweep. The next sweep retains these states and releases
+     * the older ones.
+     */
     private int fresh;
 
     private long sweptNanos;
@@ -51,7 +58,10 @@ public final class LocalWatchEventFeed {
         sweptNanos = nowNanos;
     }
 
-    /** Returns the latest state. The listeners for all of its events have already been called. */
+    /**
+     * Returns the store's latest state. The listeners registered with {@link #await} have already been notified of all
+     * events in that state.
+     */
     public StoreState state() {
         return waiters.state();
     }
@@ -61,10 +71,12 @@ public final class LocalWatchEventFeed {
     }
 
     /**
-     * Returns a state from which a watch can read the events of a revision. If the revision was compacted just now,
-     * this is a state retained from before the compaction. Otherwise it is {@code newest}.
+     * Returns a store state from which a watch can read the events of a revision. If a very recent compaction has
+     * removed the revision, the result is the state from before that compaction. Otherwise the result is
+     * {@code newest}.
      *
-     * @param floor the oldest revision that the history had when the watch started; earlier revisions are never served
+     * @param floor the oldest revision that was available when the watch started; the watch is never given earlier
+     *     revisions
      */
     public StoreState stateFor(long revision, long floor, StoreState newest) {
         if (revision > newest.history().oldest()) {
@@ -87,9 +99,10 @@ public final class LocalWatchEventFeed {
     /**
      * Registers a listener for the first event in a key range at or after the given revision.
      *
-     * @param listener called once, on the applier thread, with the revision up to which the range had no event; an
-     *     exception from it stops the member
-     * @return an action that cancels the wait, or null if such an event may exist already
+     * @param listener called once, on the applier thread. Its argument is the last revision up to which the key range
+     *     had no event. If the listener throws, the member stops
+     * @return an action that unregisters the listener, or null if no listener was registered because a matching event
+     *     may already exist
      */
     public synchronized @Nullable Runnable await(Span span, long revision, LongConsumer listener) {
         StoreState state = waiters.state();
@@ -134,7 +147,10 @@ public final class LocalWatchEventFeed {
         waiters.replace(next);
     }
 
-    /** Releases the expired states from before recent compactions, and the unused indexes of lock queues. */
+    /**
+     * Releases the old store states that were kept after compactions and have expired. Also releases the indexes of
+     * lock queues that are no longer used.
+     */
     void sweep(long nowNanos) {
         sweepStates(nowNanos);
         queues.sweep(nowNanos);

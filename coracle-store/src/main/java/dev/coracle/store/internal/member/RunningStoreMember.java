@@ -20,7 +20,10 @@ import java.util.function.Supplier;
 public final class RunningStoreMember implements StoreConnection {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The timeout of the leader's own commands. They are idempotent, so they can be retried early. */
+    /**
+     * The timeout for the maintenance commands that the leader proposes itself. It can be short, because these commands
+     * are idempotent and safe to retry.
+     */
     private static final Duration DUTY_TIMEOUT = Duration.ofSeconds(1);
 
     private final Raft<Request, StoreResponse, ?> raft;
@@ -69,8 +72,8 @@ public final class RunningStoreMember implements StoreConnection {
     }
 
     /**
-     * Returns a copy of the runtime environment whose threads are reserved for the store, so that the store's futures
-     * never wait behind the application's callbacks.
+     * Returns a copy of the given runtime environment that uses threads reserved for the store. With these threads, the
+     * application's callbacks cannot delay the completion of the store's futures.
      */
     public static World reserved(World world) {
         return new World(
@@ -82,8 +85,8 @@ public final class RunningStoreMember implements StoreConnection {
     }
 
     /**
-     * Returns whether this member is failing to apply what the leader commits. The result stays current only while this
-     * method is called regularly.
+     * Returns whether this member's state is lagging because the member does not keep up with the leader's commits. The
+     * result is up to date only if this method is called regularly.
      */
     public boolean isBehind() {
         return ownQuestions.isBehind();

@@ -175,7 +175,8 @@ public final class EtcdResultCodec {
     }
 
     /**
-     * Writes any kind of response, and reads one kind, which is identified by its field number in a {@code ResponseOp}.
+     * A codec for etcd's responses to key operations. It can write any kind of response, but reads only the kind given
+     * to its constructor. A kind is identified by its field number in etcd's {@code ResponseOp} message.
      */
     private static final class ResponseCodec extends Codec<Result> {
         private final int kind;

@@ -160,7 +160,7 @@ public final class StoreSnapshotFormat {
             for (int i = keys; i > 0; i--) {
                 readEntry(in);
             }
-            // Skip the events of the oldest revision, which its keys already reflect.
+            // Skip the events of the oldest revision. The keys counted above already include their changes.
             readGrowth(in);
             int later = in.readInt();
             for (int i = 0; i < later; i++) {
@@ -241,7 +241,8 @@ public final class StoreSnapshotFormat {
         List<Event> first = new ArrayList<>();
         for (int i = in.readInt(); i > 0; i--) {
             KeyValue entry = readEntry(in);
-            // Reuse the entry from the keyspace, unless the event is a deletion.
+            // To save memory, share the KeyValue object that the keyspace already has. A deleted key (version 0) has no
+            // such object.
             first.add(new Event(
                     entry.version() == 0 ? entry : Objects.requireNonNullElse(keys.get(entry.key()), entry), null));
         }

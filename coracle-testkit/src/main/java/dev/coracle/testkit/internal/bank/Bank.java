@@ -122,7 +122,8 @@ public final class Bank implements Business {
                                     old.group, new Command.Cancel(order.payment()), Once.key("cancel " + old.key.key()))
                             : old);
         }
-        // Sometimes pay a tenant's group, which may not exist or may be in the middle of its creation.
+        // Sometimes pay one of the groups that are created at run time (tenants). Such a group may not exist, or may be
+        // only partly created.
         List<String> recipients = random.nextInt(4) == 0 ? tenants() : groups;
         String to = recipients.get(random.nextInt(recipients.size()));
         List<String> senders =

@@ -12,8 +12,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Simulates the external system that receives the bank's events. It stores them and drops duplicates as the manual
- * recommends. Guarded by the {@link Audit}.
+ * Simulates the external system that receives the bank's events. It stores the events, and drops any event whose ID is
+ * not higher than the last one from the same source, as Coracle's manual recommends. The {@link Audit} synchronizes all
+ * access.
  */
 final class Statements {
     private record Stored(String source, Booking line) {}
@@ -23,7 +24,7 @@ final class Statements {
     private final Map<String, EffectId> greatest = new HashMap<>();
     private final Map<Stored, EffectId> stored = new HashMap<>();
 
-    /** The journal lines whose events have been delivered or reported as dropped. */
+    /** The bookings whose events have been delivered, or have been reported as dropped. */
     private final Set<Booking> accounted = new HashSet<>();
 
     Statements(Ledger ledger, Findings findings) {
@@ -34,8 +35,8 @@ final class Statements {
     void receive(Event<Booking> event) {
         Booking line = event.value();
         Life author = ledger.authorOf(line);
-        // A group restored from a backup that predates its first effect counts as a new event source, like a newly
-        // created group.
+        // Check whether the group had produced events, messages or timers before it was restored. If it had not, it
+        // counts as a new event source, like a newly created group.
         boolean hadEffects = author.lastEvent != null
                 || (!author.journal.isEmpty()
                         && !ledger.authorOf(author.journal.get(0)).equals(author));
@@ -52,8 +53,9 @@ final class Statements {
                                 + event.id());
             }
         } else if (ledger.isCurrent(author)) {
-            // Ignore an event that is not newer than the last one received. Such an event counts as delivered only if a
-            // restore brought it back.
+            // The receiver drops this event as a duplicate, because its ID is not higher than the last one. Do not
+            // count it as delivered, unless it comes from an earlier incarnation of the group and a restore has brought
+            // it back.
             return;
         }
         if (author.name.equals(event.group())) {
@@ -68,8 +70,8 @@ final class Statements {
     }
 
     /**
-     * Checks the last event that a restore or recovery reported, and returns the violations. Journal lines that were
-     * kept must not come after that event, and lines that were lost must.
+     * Checks the last event ID that a restore or recovery reported for a group, and returns the violations. The events
+     * of bookings that survived must not come after that ID. The events of bookings that were lost must come after it.
      */
     List<String> auditLastEvent(Life life) {
         LastEvent last = life.lastEvent;

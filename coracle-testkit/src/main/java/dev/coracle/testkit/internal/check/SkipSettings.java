@@ -62,9 +62,9 @@ public final class SkipSettings {
     }
 
     /**
-     * Configures a starting member to skip the log entries whose commands are known to throw. A member whose data
-     * directory does not yet belong to the cluster is not configured. Such a new member may therefore stop at one of
-     * those entries. When the member restarts, it is configured like the others.
+     * Configures a starting member to skip the log entries whose commands are known to throw. Nothing is skipped if the
+     * member's data directory does not contain the cluster's ID yet. Such a new member may therefore stop at one of
+     * those entries, and skips it only after a restart.
      */
     public void configure(Host host, Consumer<String> skipEntry) {
         byte[] file = host.disk().durableBytes(MemberFiles.DIRECTORY.resolve("cluster"), 0, Integer.MAX_VALUE);
@@ -74,8 +74,9 @@ public final class SkipSettings {
     }
 
     /**
-     * Configures a starting host to skip the log entries whose commands are known to throw. Unlike a standalone member,
-     * a host is always configured, because its directory does not record the group's cluster ID.
+     * Configures a starting host to skip the log entries whose commands are known to throw. Unlike {@code configure},
+     * this method does not first check the cluster ID in the data directory, because a host's directory does not record
+     * the group's cluster ID.
      */
     public void configureHost(Host host, Consumer<String> skipEntry) {
         give(host, List.copyOf(indexes.values()), skipEntry);
@@ -110,8 +111,9 @@ public final class SkipSettings {
     }
 
     /**
-     * Checks whether a hosted replica's error message names a log entry that its host was not configured to skip. If
-     * so, records the entry so that it is skipped from the next start on.
+     * Handles the error message of a stopped replica on a host. Returns true if the replica stopped at a command that
+     * throws, and its host was not configured to skip that command. In that case, the command's log entry is skipped
+     * from the host's next start on.
      */
     public boolean onProblem(Host host, String text) {
         Matcher advice = ADVICE.matcher(text);

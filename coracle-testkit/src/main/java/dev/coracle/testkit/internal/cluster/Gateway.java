@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Gateway<C, R> {
     /**
-     * Creates the gateway for a request that goes through a client rather than directly to a member. The gateway may
-     * use the process on {@code host}.
+     * A factory for gateways that send requests through a {@code RaftClient} rather than directly to a member. The
+     * client may run in the process on the given host.
      */
     public interface Factory<C, R> {
         Gateway<C, R> open(int host, Duration timeout, SplittableRandom random);

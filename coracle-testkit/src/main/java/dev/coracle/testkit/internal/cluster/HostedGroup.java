@@ -43,7 +43,7 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     /** The most recently started replica on each host. */
     private final Map<Integer, World.Replica> replicas = new HashMap<>();
 
-    /** For each host, the replica's node that is being monitored for a stop. */
+    /** For each host, the Raft node of the replica on which a stop callback has already been registered. */
     private final Map<Integer, RaftNode> watched = new HashMap<>();
 
     /**
@@ -87,7 +87,10 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         return groupId;
     }
 
-    /** Checks that at least one replica of this group has seen a removed host lose its vote. */
+    /**
+     * Checks the claim that a host has been removed. Reports a violation if every replica of this group still regards
+     * the host as a voter.
+     */
     void checkRemoved(long hostId) {
         if (unremovedVoters().stream().anyMatch(id -> (id & 0xffff_ffffL) == hostId)) {
             processes.violated(
@@ -139,8 +142,9 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     }
 
     /**
-     * Checks whether a host's start may be blocked by its other groups. A start waits for any replica that hangs. A new
-     * host also waits until each of its replicas is a voter, which requires a majority of that replica's group.
+     * Returns whether the host may still be starting because it is waiting for a group other than this one. A starting
+     * host waits for any of its replicas that hangs. A new host also waits until each of its replicas has become a
+     * voter, which is possible only while that replica's group has a majority.
      */
     @Override
     public boolean waitsForOtherGroups(int host) {
@@ -170,8 +174,8 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     }
 
     /**
-     * Records that a host runs on an outdated copy of its data directory, and disables the checks that its replica
-     * would therefore fail.
+     * Records that a host runs on an outdated copy of its data directory. Its replica may have lost entries or votes,
+     * so the Raft safety checks that would detect this are disabled.
      */
     void onCopy(long hostId) {
         replicas.values().stream()
@@ -179,7 +183,10 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
                 .forEach(replica -> raftChecker().onCopy(replica.memberId()));
     }
 
-    /** Starts monitoring the replica on a host, so that the reason is checked if the replica stops. */
+    /**
+     * Registers a callback on the host's replica, unless it already has one. When the replica stops, the callback
+     * checks that the stop reason is legitimate.
+     */
     @Override
     void onChanged(int host) {
         RaftNode node = Objects.requireNonNull(node(host));
@@ -196,7 +203,10 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         }
     }
 
-    /** Returns why the replica on a running host has stopped, as far as {@link #revive} has found out. */
+    /**
+     * Returns the error message of the stopped replica on a running host. The result is empty if the replica is
+     * running, or if {@link #revive} has not recorded a message yet.
+     */
     private Optional<String> problem(int host) {
         return member(host) == null ? Optional.ofNullable(problems.get(running.apply(host))) : Optional.empty();
     }
@@ -270,8 +280,9 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     }
 
     /**
-     * Filters {@code hosts} to those that should have a replica. If the group is placed on only some hosts, these are
-     * the voters according to the leader. Otherwise all hosts are returned.
+     * Returns those of the given hosts that should have a replica of this group. For a group that runs on only some
+     * hosts, the result is the hosts whose replicas are voters in the leader's configuration. For any other group, the
+     * result is all the given hosts.
      */
     public List<Integer> among(List<Integer> hosts) {
         RaftNode leading = isAssigned() && leader() >= 0 ? node(leader()) : null;
@@ -283,11 +294,15 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
                         .toList();
     }
 
-    /** Tells whether the group has the right number of voters, all on the given hosts, and they have applied all that is committed. */
+    /**
+     * Returns whether the group is fully replicated on the given hosts. This requires that the number of voters matches
+     * the replication factor, that all voters are on these hosts, and that each voter has applied all committed
+     * entries.
+     */
     public boolean isCaughtUpOn(List<Integer> hosts) {
         if (replicaCounts.stream().anyMatch(count -> count > hosts.size())) {
-            // There are too few hosts for the replication factor. A host that is no longer a voter keeps its replica
-            // until another host can take it over.
+            // The given hosts are fewer than the replication factor. A host that is being removed then keeps its
+            // replica, because no other host can take the replica over. So consider the replicas on all hosts.
             List<Integer> all =
                     among(IntStream.range(0, processes.hosts()).boxed().toList());
             if (all.containsAll(hosts) && isCaughtUpOnAll(all)) {

@@ -86,7 +86,8 @@ public final class DataLossFaults {
         if (random.nextBoolean()) {
             processes.kill(host);
         }
-        // A host's journal has summary files instead of snapshots, so damage a summary in that case.
+        // The log that a host's groups share calls its snapshots "summaries". If the fault targets the root group of a
+        // stopped host, damage such a summary file instead of a snapshot file.
         boolean summary = !cluster.hostedGroups().isEmpty() && group.equals(cluster) && !processes.isUp(host);
         Path directory = summary ? MemberFiles.SUMMARIES : MemberFiles.snapshots(group.directory(host));
         List<String> snapshots = new ArrayList<>(disk.durableNames(directory));
@@ -111,7 +112,10 @@ public final class DataLossFaults {
         damageFile(group, host, path, removes, random);
     }
 
-    /** Damages one of the files that hold a hosted replica's committed entries. */
+    /**
+     * Damages one of the {@code .entries} files in which a replica on a multi-group host stores its committed log
+     * entries.
+     */
     boolean damageEntries(RaftGroup<?, ?> group, int host, SplittableRandom random) {
         Path directory = group.directory(host);
         List<String> names = new ArrayList<>(processes.host(host).disk().durableNames(directory));

@@ -35,10 +35,16 @@ public interface Reports {
      */
     void onDeletedInDoubt(String group);
 
-    /** Called when a restore or recovery reports a group's last event. This happens before {@link #afterChange}. */
+    /**
+     * Called when a restore or recovery reports the ID of the last event that survived in a group. This call precedes
+     * {@link #afterChange}.
+     */
     void onLastEvent(LastEvent last);
 
-    /** Called before a deliberately faulty release is deployed. No group is changed until {@link #afterTrial}. */
+    /**
+     * Called before the operator deploys a deliberately faulty application release. The operator makes no changes to
+     * groups until {@link #afterTrial} has been called.
+     */
     void beforeTrial();
 
     /**
@@ -63,7 +69,10 @@ public interface Reports {
      */
     void onGap(Gap gap);
 
-    /** Called when the check for message gaps reports that it cannot check groups that have been deleted. */
+    /**
+     * Called when the operator's check for lost messages between groups was incomplete, because some of the groups have
+     * been deleted.
+     */
     void onGoneGroups();
 
     void beforeRelease(String group);

@@ -30,7 +30,7 @@ public interface Site {
     /** Returns the environment in which the operator and the application's clients run. */
     World world();
 
-    /** Runs code that may block, on a new thread of the operator. */
+    /** Runs the given code on a new thread in the operator's process. The code may block. */
     void spawn(Runnable code);
 
     /** Starts a host asynchronously, and restarts it after each crash until {@link #stop} is called. */

@@ -28,7 +28,7 @@ interface EffectsShape {
 
     Deployment<?, ?> cluster();
 
-    /** Returns the groups, indexed by their numbers in the {@code Layout}. */
+    /** Returns the run's Raft groups. A group's position in the list is its number in the run's {@code Layout}. */
     List<? extends RaftGroup<Order, Long>> groups();
 
     /** Returns the process in which the remote client runs. */
@@ -46,10 +46,10 @@ interface EffectsShape {
     default void backUp(int host) {}
 
     /**
-     * Simulates the loss of the cluster, and starts one member or host from an older state.
+     * Simulates the loss of the whole cluster, and then starts one member or host from an older state.
      *
-     * @param meanwhile runs the client load for a while
-     * @return whether the restore released the event publishers
+     * @param meanwhile runs the clients' workload for a while
+     * @return whether event publishing, which a restore normally suspends, has already been resumed
      */
     boolean restoreOlderState(Operator operator, Runnable meanwhile, SplittableRandom random);
 }

@@ -27,7 +27,7 @@ final class GroupAdministrator {
     private final CallTracker calls;
     private final RemoteClient<HostClient> remote;
 
-    /** Returns the highest log index that a group has acknowledged to a client. */
+    /** A function that returns, for a group, the highest log index of any command that was acknowledged to a client. */
     private final ToLongFunction<HostedGroup<?, ?>> acknowledged;
 
     private final SplittableRandom random;
@@ -57,7 +57,8 @@ final class GroupAdministrator {
                 check(
                         make("snapshot/2", Inspections.SAVE_TIMEOUT, () -> client.snapshot(name, id)),
                         Invariant.BACKUP_COMPLETE,
-                        // A replica that has started again may have forgotten its latest commit index.
+                        // The snapshot must cover the applied index, unless the replica has restarted. A restarted
+                        // replica may have forgotten its latest commit index.
                         index -> index >= applied || process.hasEnded() || !Objects.equals(node, group.node(host)),
                         "a snapshot of " + name + " does not cover " + applied);
             }
@@ -90,7 +91,8 @@ final class GroupAdministrator {
     void backUp(HostedGroup<?, ?> group, int host) {
         HostClient client = remote.get();
         RaftHost local = Objects.requireNonNull(cluster.host(host));
-        // If the group may not exist yet, avoid the calls that would reject its name as an invalid argument.
+        // A group that has never had an election may not exist yet. In that case use only backupGroup, because the
+        // other two calls reject an unknown group name as an invalid argument.
         int way = group.elections() == 0 ? 0 : random.nextInt(3);
         String call = List.of("HostClient.backupGroup/2", "HostClient.backup/2", "RaftHost.backup/2")
                 .get(way);

@@ -30,8 +30,8 @@ public final class FillOperations {
     private final UserContext context;
 
     /**
-     * The keys that the store has written. Each key is put only once, so it is a bug if a client was told that the put
-     * of one of these keys certainly failed.
+     * The keys whose put the store has applied. Each key is put only once. It is therefore a bug if a key is in this
+     * set although its client was told that the put certainly failed.
      */
     private final Set<ByteString> stored = new HashSet<>();
 

@@ -97,7 +97,7 @@ public final class SimProcess {
      */
     private @Nullable Runnable pinCode;
 
-    /** The name of the group whose state machine has the injected bug {@code pinCode}. */
+    /** The name of the group whose state machine runs the injected bug in the field {@code pinCode}. */
     private String harmedGroup = "";
 
     /** The state machine's thread if that thread is now blocked in {@link #hang}; otherwise null. */
@@ -389,8 +389,8 @@ public final class SimProcess {
         private boolean stopped;
 
         /**
-         * Whether the idle timer stays scheduled between iterations. This saves one simulation event per iteration of a
-         * host's busy agents.
+         * Whether the agent's idle timer is left scheduled when the agent runs, instead of being scheduled anew after
+         * each run. This saves one simulation event per run for the busy agents of a multi-group host.
          */
         private boolean keepsTimer;
 

@@ -86,8 +86,8 @@ final class Call extends CompletableFuture<byte[]> {
     }
 
     /**
-     * Withdraws the request unless it has already been sent, and returns whether it may have reached the node. Called
-     * before a failure is reported.
+     * Returns whether the request may have reached the remote node. If the request is still queued, this method
+     * withdraws it so that it is never sent, and returns false. Called before a failure is reported to the caller.
      */
     boolean mayHaveArrived() {
         STATE.compareAndSet(this, QUEUED, WITHDRAWN);

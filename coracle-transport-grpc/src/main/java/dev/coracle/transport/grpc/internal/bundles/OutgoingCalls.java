@@ -61,9 +61,9 @@ public final class OutgoingCalls {
     }
 
     /**
-     * The number of queued requests at which a bundle is sent immediately, even if earlier bundles are still awaiting a
-     * response. A larger bundle would gain little, because the overhead per bundle is already small at this size, and
-     * the leader combines all bundles that arrive during one disk sync.
+     * The number of queued requests at which they are sent immediately as one bundle (a batch of requests), even if
+     * earlier bundles are still awaiting a response. Waiting for more would gain little. The overhead per bundle is
+     * already small at this size, and the leader merges all bundles that arrive during one disk sync anyway.
      */
     static final int LARGE_BUNDLE = 128;
 
@@ -95,8 +95,9 @@ public final class OutgoingCalls {
     /** The number of requests that have not ended. */
     private final AtomicInteger size = new AtomicInteger();
 
-    // Guarded by this. Invariant: every pending request is in "plain", in "bundled" or in a frame of "sent", and a
-    // timeout check is scheduled while any request is pending.
+    // The following fields are guarded by this. They have two invariants. Every pending request is in the queue
+    // "plain", in the queue "bundled", or in a frame in the map "sent". A timeout check is scheduled whenever a request
+    // is pending.
     private final CallQueue plain = new CallQueue(call -> 0);
     private final CallQueue bundled = new CallQueue(call -> call.clusterId);
 
@@ -162,10 +163,10 @@ public final class OutgoingCalls {
     // ---- sending
 
     /**
-     * Sends a request of at most {@link CallPart#FRAME_BYTES}. The future may be cancelled.
+     * Sends a request, whose size must not exceed {@link CallPart#FRAME_BYTES}.
      *
-     * @param inBundle whether it may wait to share a bundle with others
-     * @return null if the connection has been closed
+     * @param inBundle whether the request may be delayed so that it can be sent in a batch with others
+     * @return the future of the response, which the caller may cancel, or null if the connection has been closed
      */
     public @Nullable CompletableFuture<byte[]> add(CallRequest request, long timeoutNanos, boolean inBundle) {
         long nowNanos = timers.nanoTime();
@@ -232,7 +233,8 @@ public final class OutgoingCalls {
             }
             sendFrame();
         } finally {
-            // If sending threw an error, the frame's requests time out at their deadlines.
+            // Always allow the next frame to be sent. If sending threw an error, the requests in the failed frame need
+            // no cleanup here, because they time out at their deadlines.
             synchronized (this) {
                 sending = false;
             }
@@ -257,7 +259,8 @@ public final class OutgoingCalls {
                     lastNumber, isBundle, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
             sent.put(frame.firstNumber, frame);
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
-            // The frame is no longer tracked if all its requests have already completed.
+            // Count the bundle as awaiting a response only if it is still in "sent". It has already been removed from
+            // there if all its requests have completed.
             if (isBundle && sent.containsKey(frame.firstNumber)) {
                 window.add(frame, requests);
             }
@@ -290,8 +293,9 @@ public final class OutgoingCalls {
     }
 
     /**
-     * Checks whether few enough bundles are awaiting a response that another bundle may be sent. If not, schedules a
-     * new attempt for the time when the oldest of those bundles stops counting toward the limit.
+     * Returns whether another bundle (a batch of requests) may be sent now. The number of bundles that await a response
+     * is limited, but a bundle stops counting once its response is overdue. If the limit is reached, this method
+     * schedules a new attempt for the time when the oldest bundle becomes overdue.
      */
     private boolean isWindowOpen(long nowNanos) {
         long leftNanos = window.waitNanos(bundled.size(), servesManyGroups, nowNanos);
@@ -395,7 +399,7 @@ public final class OutgoingCalls {
         // Retire the connection if it leads to another cluster, unless the node is a multi-group host. A host reports
         // "other cluster" for any group that it does not run, and the connection is still needed for its other groups.
         if (failure.isOtherCluster() && !servesManyGroups) {
-            // The host name may resolve to another address by now.
+            // A new connection resolves the host name again, and may then reach the right cluster.
             link.retire();
         }
         call.completeExceptionally(failure);
@@ -464,8 +468,8 @@ public final class OutgoingCalls {
             try {
                 failOverdue();
             } catch (OutOfMemoryError e) {
-                // Schedule another check. Otherwise the remaining requests would time out only if a new request were
-                // added.
+                // Memory ran out during this deadline check, so schedule another one. Otherwise no check would run
+                // until the next request is added, and the pending requests would not time out.
                 synchronized (OutgoingCalls.this) {
                     nextCheck = null;
                     long nowNanos = timers.nanoTime();

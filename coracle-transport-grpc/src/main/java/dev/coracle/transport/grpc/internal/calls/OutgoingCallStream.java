@@ -56,7 +56,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
 
     private volatile State state = State.OPENING;
 
-    /** Whether a new stream may replace this one. */
+    /** Whether the client may open a new stream to the node in place of this one. */
     private volatile boolean replaceable;
 
     private final Watchdog idle;
@@ -64,7 +64,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     /**
      * Creates a stream, which connects in {@link #begin}.
      *
-     * @param onCallEnded runs once for each {@link #call} that is accepted
+     * @param onCallEnded runs once for each request that {@link #call} has accepted, when that request ends
      */
     OutgoingCallStream(
             NetworkThreads threads,
@@ -102,7 +102,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         return state == State.OPEN;
     }
 
-    /** Whether a new stream may replace this one. */
+    /** Returns whether the client may open a new stream to the node in place of this one. */
     boolean isReplaceable() {
         return replaceable;
     }
@@ -216,7 +216,8 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         }
         advanceTo(State.ENDED);
         idle.stop();
-        // The connection's status says nothing about the outcome of the requests already sent.
+        // Use only the text of the closing status, not its code. The code describes the connection, and does not tell
+        // whether the requests already sent were executed.
         threads.control.execute(() -> calls.failAll(Statuses.text(status)));
     }
 }

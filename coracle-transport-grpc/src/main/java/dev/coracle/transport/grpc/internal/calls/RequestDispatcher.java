@@ -89,8 +89,8 @@ public final class RequestDispatcher {
         void done(Payload response);
 
         /**
-         * Completes a query whose response may be discarded and recomputed later; see
-         * {@link CallHandler.Responder#answerOrRepeat}.
+         * Completes a query with the given response. If too many responses are waiting to be written, this response may
+         * be discarded and the query run again later; see {@link CallHandler.Responder#answerOrRepeat}.
          */
         void doneOrRetry(Payload response, Duration timeout);
 
@@ -146,8 +146,8 @@ public final class RequestDispatcher {
     }
 
     /**
-     * Handles a request that arrived on a frame connection. The given {@code Outcome} must call {@link #release} when
-     * the request completes.
+     * Handles a request that arrived over Coracle's own frame protocol rather than gRPC. The given {@code Outcome} must
+     * call {@link #release} when the request completes.
      */
     void handle(
             byte[] bytes,
@@ -200,7 +200,10 @@ public final class RequestDispatcher {
                 "the request of " + size + " bytes is more than the limit of " + maxRequestBytes);
     }
 
-    /** Wraps a handler as a gRPC method to which only the port's message size limit applies. */
+    /**
+     * Wraps a handler as a gRPC method that is exempt from this dispatcher's request size limit. The gRPC server's own
+     * message size limit still applies.
+     */
     public ServerCallHandler<byte[], Payload> anySize(Handler handler) {
         return unary(handler, Runnable::run, false);
     }
@@ -255,7 +258,8 @@ public final class RequestDispatcher {
         @Override
         public void onMessage(byte[] bytes) {
             extraRequest = request != null;
-            // The rest of a refused request may still arrive, and must not be executed.
+            // The call may have been refused while its message was still arriving. In that case, drop the message so
+            // that it is not executed.
             request = incoming.hasEnded() ? null : bytes;
         }
 
@@ -290,7 +294,7 @@ public final class RequestDispatcher {
                 }
                 call.close(status, trailers);
             } catch (RejectedExecutionException e) {
-                // The port was closed, and the caller's connection with it.
+                // The server has shut down and closed the caller's connection, so no response can be sent.
             }
         }
 

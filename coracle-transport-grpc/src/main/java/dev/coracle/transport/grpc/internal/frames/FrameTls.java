@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
 public final class FrameTls {
     private static final String PROTOCOL = "coracle";
 
-    /** The ALPN extension of a ClientHello that offers only this protocol: its type, three lengths and the name. */
+    /**
+     * The exact bytes of the ALPN extension in a ClientHello that offers only Coracle's frame protocol. They consist of
+     * the extension type, three length fields, and the protocol name.
+     */
     private static final byte[] EXTENSION = ("\0\20\0\12\0\10\7" + PROTOCOL).getBytes(StandardCharsets.US_ASCII);
 
     /** The size of a TLS record's header: type, version and length (RFC 8446 §5.1). */
@@ -75,7 +78,8 @@ public final class FrameTls {
             return new FrameTls(
                     build(builder, tls.getTrustManagers(), tls.getRootCertificates()), tls.getTrustManagers());
         } catch (IOException | RuntimeException e) {
-            // gRPC rejects the same credentials and reports the reason.
+            // The credentials are invalid. There is no need to report that here, because gRPC gets the same credentials
+            // and reports the error.
             return null;
         }
     }

@@ -19,9 +19,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Presents the server side of a {@link FrameConnection} as a gRPC call. */
 public final class FramedServerCall extends ServerCall<byte[], Payload> implements FrameConnection.Receiver {
-    /** A listener that can decode a message on the event loop, so that the connection reuses its buffer. */
+    /**
+     * A call listener that can decode a message directly from the connection's buffer, on the event loop. The
+     * connection can then reuse the buffer instead of copying the message.
+     */
     public interface InPlaceReader {
-        /** Takes the message without keeping the buffer, or returns false to get it through {@code onMessage}. */
+        /**
+         * Processes the message immediately and returns true, without keeping a reference to the buffer. If this method
+         * returns false instead, the message is delivered through {@code onMessage}.
+         */
         boolean maybeRead(ByteBuffer message);
     }
 
@@ -73,7 +79,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
 
     @Override
     public void sendHeaders(Metadata headers) {
-        // Frame connections have no headers.
+        // Do nothing: the frame protocol has no headers.
     }
 
     @Override
@@ -155,7 +161,8 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         if (ended) {
             executor.execute(listener::onComplete);
         } else {
-            // The caller receives this if its frames were malformed but the connection still works.
+            // Try to send the reason to the remote caller. It arrives if the connection is being closed because of a
+            // malformed frame, and is lost if the connection is broken.
             close(Status.INVALID_ARGUMENT.withDescription(reason), new Metadata());
             executor.execute(listener::onCancel);
         }

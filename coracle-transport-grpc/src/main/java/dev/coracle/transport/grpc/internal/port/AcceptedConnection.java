@@ -5,7 +5,7 @@ import dev.coracle.transport.grpc.Connection;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 
-/** An incoming connection, with its share of the port's limits. */
+/** An incoming connection: its socket, its slot in the server's connection limit, and its unsent responses. */
 public record AcceptedConnection(AcceptedSocket socket, ConnectionLimit.Place place, PendingReplies replies) {
     /**
      * The key under which a gRPC call's attributes contain its connection. The attribute is absent if the connection

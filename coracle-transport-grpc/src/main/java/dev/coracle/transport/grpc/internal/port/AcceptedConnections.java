@@ -36,7 +36,10 @@ public final class AcceptedConnections extends ServerTransportFilter {
         return limit.isBacklogged();
     }
 
-    /** Registers a new connection, or closes it and returns null. */
+    /**
+     * Registers a newly accepted socket, and returns its connection. If the connection limit leaves no room for it,
+     * closes the socket and returns null.
+     */
     @Nullable
     AcceptedConnection accept(SocketChannel raw) {
         AcceptedSocket socket = new AcceptedSocket(raw);
@@ -68,9 +71,9 @@ public final class AcceptedConnections extends ServerTransportFilter {
     }
 
     /**
-     * Closes the sockets that are still open after all network threads have ended, such as sockets that were being
-     * handed over to gRPC. Their callers would otherwise keep waiting, even after a new node starts to listen on this
-     * port.
+     * Closes all sockets that are still open. Called after all network threads have ended. A socket can remain open,
+     * for example, if it was just being handed over to gRPC. Its remote caller would otherwise keep waiting on it, even
+     * after a new node has started to listen on this port.
      */
     public void close() {
         open.values().forEach(caller -> caller.socket().close());

@@ -25,8 +25,8 @@ public final class PendingReplies {
     private static final int WINDOW_BYTES = 4 << 20;
 
     /**
-     * The time after which a connection is closed if it has not finished sending any response, while the memory pool
-     * that its responses use is full.
+     * How long a connection may go without finishing a response while the memory pool for responses is full. After this
+     * time the connection is closed, which frees its memory.
      */
     private static final long STALL_SECONDS = 10;
 
@@ -50,9 +50,9 @@ public final class PendingReplies {
     private long bytes;
 
     /**
-     * The postponed queries, each with the size of its discarded response. A query is run again when the connection's
-     * queued responses have been written and the previous retry has finished. This order keeps postponed queries from
-     * starving the caller's other requests.
+     * The postponed queries, each with the size of its discarded response. They are retried one at a time, and only
+     * after the connection's queued responses have been written. Retries therefore cannot starve the caller's other
+     * requests.
      */
     private final Map<Query, Integer> postponed = new LinkedHashMap<>();
 
@@ -79,7 +79,8 @@ public final class PendingReplies {
     }
 
     /**
-     * Reserves memory for a reply. Returns the action that releases it, to be run once, or null if none is available.
+     * Reserves memory for a response. Returns an action that releases the memory, which must be run exactly once.
+     * Returns null if there is not enough memory or the connection is closed.
      */
     public synchronized @Nullable Runnable reserve(int sizeBytes, boolean reserved) {
         Pool pool = budget.poolFor(sizeBytes, reserved);
@@ -94,14 +95,14 @@ public final class PendingReplies {
         return () -> release(pool, sizeBytes);
     }
 
-    /** Records that a command's result was dropped. */
+    /** Records that the response to a command was dropped because its memory pool was full. */
     public void dropped(int sizeBytes, boolean reserved) {
         exhausted = budget.poolFor(sizeBytes, reserved);
     }
 
     /**
-     * Checks whether the next command's result would probably be dropped for lack of memory too, in which case it is
-     * better to refuse the request.
+     * Returns whether a command's response was dropped for lack of memory, and that memory is still exhausted. If so,
+     * new commands should be refused, because their responses would probably be dropped too.
      */
     public boolean isDropping() {
         Pool pool = exhausted;
@@ -118,7 +119,7 @@ public final class PendingReplies {
      */
     public synchronized boolean maybePostpone(Query query, int sizeBytes, boolean reserved, Duration timeout) {
         boolean overtakes = !postponed.isEmpty() && !retrying.contains(query);
-        // Once the memory pool is half full, only connections without queued responses may take more of it.
+        // Once the memory pool is half full, postpone the query unless this connection has no responses queued.
         boolean congested =
                 bytes >= WINDOW_BYTES || budget.poolFor(sizeBytes, reserved).isHalfFull();
         if (bytes == 0 || !(overtakes || congested)) {
@@ -132,7 +133,7 @@ public final class PendingReplies {
         return true;
     }
 
-    /** Forgets a query that may have been postponed. */
+    /** Stops tracking a query that has completed. Does nothing if the query was never postponed. */
     public void ended(Query query) {
         synchronized (this) {
             Future<?> deadline = deadlines.remove(query);

@@ -209,7 +209,8 @@ public final class RaftService {
             config.listener.storageFailed(e);
             return;
         } catch (IOException e) {
-            // The disk may be full. Nothing has been acknowledged, so only this transfer fails, not the node.
+            // The snapshot could not be written, perhaps because the disk is full. The node can keep running, because
+            // it has not acknowledged the snapshot. Fail only this transfer.
             LOG.error(
                     "snapshot {} from {}: the snapshot could not be stored",
                     snapshot.index(),

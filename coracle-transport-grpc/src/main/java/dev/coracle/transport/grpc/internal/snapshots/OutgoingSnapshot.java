@@ -56,7 +56,7 @@ public abstract class OutgoingSnapshot {
         this.config = config;
         this.resources = resources;
         this.group = group;
-        // The data is read from the store, not from the message.
+        // Keep only the snapshot's metadata in the message. The snapshot's data is read from the snapshot store.
         this.message = new Message.InstallSnapshot(
                 message.from(),
                 message.to(),
@@ -130,8 +130,9 @@ public abstract class OutgoingSnapshot {
         } catch (StorageException e) {
             String failure = "the snapshot could not be opened: " + e.getMessage();
             if (config.host && wasQueued) {
-                // A newer snapshot has probably replaced this one. Fail immediately, because during a backoff the
-                // snapshots of the queued transfers could be replaced too.
+                // While this transfer was queued, its snapshot was probably replaced by a newer one. Fail without the
+                // usual delay. A delay would hold up the other queued transfers, whose snapshots could then be replaced
+                // too.
                 end(failure);
             } else {
                 endAfterPause(failure);
@@ -142,7 +143,9 @@ public abstract class OutgoingSnapshot {
         }
     }
 
-    /** Marks the transfer as idle until {@link #start} is called again, or ends it if it was cancelled. */
+    /**
+     * Suspends the transfer until {@link #start} is called again. If the transfer has been cancelled, ends it instead.
+     */
     final void pause() {
         String reason;
         synchronized (this) {

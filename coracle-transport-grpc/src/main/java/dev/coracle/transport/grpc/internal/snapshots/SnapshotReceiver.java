@@ -44,7 +44,10 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     private final ServerCall<byte[], Payload> call;
     private volatile Watchdog watchdog;
 
-    /** Whether the call is closed. Replies and the final status are sent under the lock. */
+    /**
+     * Whether the gRPC call has been closed. Replies and the final status are sent only while holding this object's
+     * lock.
+     */
     private volatile boolean ended;
 
     /**
@@ -55,8 +58,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     private boolean headersSent;
 
-    // Written by gRPC's callbacks, which run one at a time, and by retry(). These cannot overlap, because no message is
-    // requested while the connection waits for a retry.
+    // The next two fields are written by gRPC's callbacks, which run one at a time, and by retry(). No message callback
+    // can run at the same time as retry(), because this class requests no message while it waits for a retry.
     private volatile @Nullable SnapshotHead head;
     private volatile @Nullable IncomingSnapshot snapshot;
 
@@ -81,8 +84,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
             Status stall = Status.DEADLINE_EXCEEDED.withDescription("no progress for " + limit.toMillis() + " ms");
             IncomingSnapshot transfer = snapshot;
             if (resuming && transfer != null) {
-                // Discard the partial data, so that the next attempt starts from the beginning. Another attempt to
-                // resume would time out in the same way.
+                // The transfer timed out while it was being resumed, and another attempt to resume would time out in
+                // the same way. Discard the partial data, so that the next attempt starts from the beginning.
                 resources.disk().execute(() -> {
                     transfer.dropIfPartial(this);
                     fail(stall);
@@ -142,7 +145,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         } catch (StatusException e) {
             fail(e.getStatus());
         } catch (IOException e) {
-            // The disk may be full. Nothing has been acknowledged, so only this transfer fails, not the node.
+            // The snapshot could not be written, perhaps because the disk is full. The node can keep running, because
+            // it has not acknowledged the snapshot. Fail only this transfer.
             abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
         } catch (StorageException e) {
             abort(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e.getMessage()));
@@ -200,8 +204,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         }
         snapshot = begin.snapshot();
         resuming = begin.held().heldBytes() > 0;
-        // Extend the timeout, because a sender of an older release sends nothing while it rereads the data that this
-        // node already has.
+        // Extend the timeout in proportion to the data already received. When resuming, a sender that runs an older
+        // release first rereads that data, and sends nothing in the meantime.
         watchAnew(SlowDisk.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         if (ended) {

@@ -26,13 +26,14 @@ final class SerialContexts {
             LOG.error("node {}: {} failed", Long.toUnsignedString(node), subject, failure);
             try {
                 if (failure instanceof LinkageError) {
-                    // A retry would fail in the same way, so report the failure to the node's owner, which stops the
-                    // node.
+                    // A LinkageError indicates incompatible libraries, so a retry would fail in the same way. Report it
+                    // to the transport's listener, which stops the node.
                     config.listener.failed(Libraries.explain(failure));
                 }
                 onFailure.run();
             } catch (RuntimeException e) {
-                // An exception from this handler would stop the context from ever running another task.
+                // Only log this exception. If it escaped from this handler, the SynchronizationContext would never run
+                // another task.
                 LOG.error("node {}: {} failed again", Long.toUnsignedString(node), subject, e);
             }
         });

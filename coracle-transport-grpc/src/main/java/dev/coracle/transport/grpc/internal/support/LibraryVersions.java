@@ -52,7 +52,8 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
             if (type.getModule().isNamed()) {
                 return type.getModule().getDescriptor().rawVersion();
             }
-            // In an uber JAR, the manifest states the application's version, not the library's.
+            // Ignore the manifest if the library is in the same JAR as Coracle. That is an uber JAR, whose manifest
+            // gives the application's version and not the library's.
             boolean singleJar = Objects.equals(
                     type.getProtectionDomain().getCodeSource(),
                     LibraryVersions.class.getProtectionDomain().getCodeSource());

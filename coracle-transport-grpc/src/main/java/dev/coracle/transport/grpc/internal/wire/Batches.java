@@ -15,7 +15,7 @@ import java.util.List;
  * contain several batches of the same group, and their order is preserved.
  */
 public final class Batches extends Codec<List<Batch>> {
-    /** An upper bound for what a batch adds to the size of its messages and notes. */
+    /** An upper bound on the encoded size of a batch, excluding the size of its contents. */
     public static final int BATCH_OVERHEAD_BYTES = 40;
 
     private final Codec<Batch> codec;
@@ -24,7 +24,8 @@ public final class Batches extends Codec<List<Batch>> {
     /**
      * Creates a codec.
      *
-     * @param maxMessages the maximum number of messages and notes in a frame; an empty batch counts as one
+     * @param maxMessages the maximum number of items in a frame. Each Raft message, each note (auxiliary data sent
+     *     along with the messages) and each empty batch counts as one item
      */
     public Batches(Codec<Message> messages, int maxMessages) {
         super(Presence.IMPLICIT);
