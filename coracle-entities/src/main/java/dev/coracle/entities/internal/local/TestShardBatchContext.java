@@ -112,7 +112,7 @@ public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, A
     }
 
     @Override
-    @Deprecated
+    @SuppressWarnings("deprecation") // The interface still requires this method.
     public boolean isTimeForRisks() {
         return true;
     }
