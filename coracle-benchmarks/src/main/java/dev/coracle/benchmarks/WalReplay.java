@@ -148,8 +148,9 @@ final class WalReplay {
     }
 
     /**
-     * Runs passes, and returns three times in nanoseconds for each: the replay, the checksum-only read, and the
-     * replay's CPU time.
+     * Runs benchmark passes for at least {@code nanos} nanoseconds. Returns one array per pass, with three durations in
+     * nanoseconds: the replay's elapsed time, the elapsed time of only reading and checksumming, and the replay's CPU
+     * time.
      */
     private List<long[]> passes(long nanos, BooleanSupplier stop) throws IOException {
         List<long[]> passes = new ArrayList<>();

@@ -236,8 +236,9 @@ final class Follower extends Role {
     }
 
     /**
-     * Asks the leader for a snapshot that covers this follower's whole log. The log must end in the leader's term,
-     * which guarantees that the leader can commit all of it and create such a snapshot.
+     * Asks the leader for a snapshot that covers this follower's whole log. The request is made only if the follower's
+     * last entry is from the current term. Only then is the leader certain to be able to commit that entry and include
+     * it in a snapshot.
      */
     @Override
     RequestOutcome requestSnapshot() {

@@ -1,8 +1,8 @@
 package dev.coracle.raft;
 
 /**
- * A snapshot as the Raft core sees it (§7). The data may be empty, because Coracle's node streams it separately and
- * locates it by the metadata.
+ * A snapshot as the Raft core sees it (§7). The data may be empty even if the snapshot is not, because Coracle
+ * transfers snapshot data outside the Raft core. The metadata then identifies the stored data.
  */
 public record Snapshot(SnapshotMetadata metadata, Bytes data) {
     /** The value that stands for no snapshot. */

@@ -131,8 +131,8 @@ public final class RaftHostExtension
      */
     public void awaitSameState(String group, GroupType<?, ?, ?> type) {
         List<Raft<?, ?, ?>> replicas = new ArrayList<>();
-        // Skip hosts that have not heard of the group yet, which is possible right after its creation. If no host knows
-        // the group, ask them anyway, so that the lookup throws.
+        // Skip hosts that do not know the group yet, which is possible right after its creation. If no host knows the
+        // group, skip none, so that replica() throws its usual exception.
         hosts.stream()
                 .filter(host -> host.groups().containsKey(group)
                         || hosts.stream().noneMatch(other -> other.groups().containsKey(group)))

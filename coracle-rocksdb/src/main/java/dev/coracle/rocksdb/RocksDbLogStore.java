@@ -335,7 +335,10 @@ public final class RocksDbLogStore implements LogStore {
         }
     }
 
-    /** Discards a received snapshot that was never committed, and returns to the entries that preceded it. */
+    /**
+     * If a snapshot from the leader was recorded but never committed, discards it, and restores the log entries that it
+     * would have replaced.
+     */
     private void resumeInterrupted(Group group) throws RocksDBException {
         if (group.interrupted != null) {
             delete(group, group.history);

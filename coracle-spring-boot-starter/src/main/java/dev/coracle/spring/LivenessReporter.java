@@ -63,8 +63,9 @@ final class LivenessReporter
     }
 
     /**
-     * Sets the liveness state back to broken if Spring Boot declares the application live although the Raft member has
-     * already failed. This happens if the member fails during startup, for example while replaying its log.
+     * Sets the liveness state back to broken if Spring Boot declares the application live after the Raft member has
+     * failed. Spring Boot declares that at the end of startup, and the member may have failed earlier, for example
+     * while replaying its log.
      */
     @Override
     public void onApplicationEvent(AvailabilityChangeEvent<LivenessState> event) {

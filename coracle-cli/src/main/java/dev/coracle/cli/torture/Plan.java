@@ -67,8 +67,8 @@ final class Plan {
             boolean onLeader = random.nextBoolean();
             int member = random.nextInt(members);
             int others = 1 + random.nextInt(members - 1);
-            // Do not fill the disk of a starting member, because its start may then correctly fail. KILL_FULL tests
-            // that case.
+            // Never fill the disk of a member that is still starting, because its start is then allowed to fail. The
+            // fault KILL_FULL tests that case separately.
             boolean isEarly = random.nextInt(4) == 0 && fault != Fault.FULL_DISK;
             steps.add(new Step((int) at, hold, fault, onLeader, member, others, isEarly));
             boolean overlaps = random.nextInt(3) == 0;

@@ -130,8 +130,8 @@ final class Upgrade {
         }
         boolean needsSnapshot = false;
         if (move.fallsBehind()) {
-            // Add a margin, because the member may have received more entries between reporting its last index and
-            // being stopped. At the clients' write rate, they are fewer than this margin.
+            // The member may have received more entries after it reported its last index and before it stopped. Add a
+            // margin that exceeds what the clients can write in that time.
             long needed = last + 2L * CATCH_UP_ENTRIES;
             needsSnapshot = last > 0
                     && await(

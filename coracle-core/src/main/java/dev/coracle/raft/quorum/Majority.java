@@ -59,7 +59,8 @@ public final class Majority {
             } else if (group == firstGroup) {
                 firstIndex = Math.max(firstIndex, index);
             } else if (index > firstIndex) {
-                // Another group now has the highest index, so the previous best becomes the second best.
+                // This voter's commit group now has the highest acknowledged index. The previous highest index becomes
+                // the second highest.
                 secondIndex = firstIndex;
                 firstGroup = group;
                 firstIndex = index;

@@ -61,8 +61,8 @@ public final class Bank {
      * @throws IOException if money or an event is missing or duplicated
      */
     public long audit() throws IOException, InterruptedException, ExecutionException {
-        // Check all shards several times, because they are checked one by one. A shard that was already found idle may
-        // still get a message from another shard, and send a refund.
+        // Repeat the check that all shards are idle, because it is not atomic. A shard that was already found idle may
+        // still get a message from another shard, and then send a refund.
         for (int round = 0; round < 3; round++) {
             await(
                     "the effects were not carried out",

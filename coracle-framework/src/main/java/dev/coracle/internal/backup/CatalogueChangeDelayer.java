@@ -65,8 +65,8 @@ public final class CatalogueChangeDelayer {
     }
 
     /**
-     * Runs a catalogue change on the worker thread as soon as no backup asks for changes to be delayed. The change
-     * waits for at most a third of the time that remains until its deadline.
+     * Runs a catalogue change on the worker thread, after delaying it if a backup has asked for that. The delay is at
+     * most a third of the time that remains until the change's deadline.
      */
     public void delay(long deadlineNanos, Runnable change) {
         worker.execute(() -> {

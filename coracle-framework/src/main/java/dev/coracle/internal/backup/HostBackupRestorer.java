@@ -255,7 +255,7 @@ public final class HostBackupRestorer {
     /** Writes the Raft logs of the host that is being restored. */
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
-        /** Writes one group's replica from its backup. */
+        /** Writes the snapshot and log of one group's replica, using the data in the group's backup. */
         RestoredLogSummary restore(CatalogueGroupRecord row, GroupBackupFormat.Reader reader, boolean publishes)
                 throws IOException, StartException, StorageException {
             long key = row.replicas().get(0).key();

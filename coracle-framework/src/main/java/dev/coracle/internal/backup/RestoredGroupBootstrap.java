@@ -53,7 +53,7 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     }
 
     /**
-     * Writes a backup's snapshot and entries.
+     * Copies the snapshot and the log entries from a group's backup to the restored replica.
      *
      * @throws StartException if the backup does not match the group's type
      */
@@ -78,8 +78,8 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     }
 
     /**
-     * Returns a member table that lists only this replica. The record of removed members is cleared too, because the
-     * restored cluster reuses their IDs, and an ID that is recorded as removed can never be added again.
+     * Returns a member table that lists only this replica, and no removed members. The restored cluster reuses the IDs
+     * of old members, and could never add an ID that was still listed as removed.
      */
     private MemberTable alone(MemberTable old) {
         MemberTable empty = new MemberTable(MemberIds.byId(), MemberIds.sorted(List.of()), 1, old.required());

@@ -48,8 +48,8 @@ public final class ClusterKindMatcher {
     }
 
     /**
-     * Returns a description of a kind for use in error messages, such as "a store". Accepts untrusted input, and kinds
-     * from later versions.
+     * Describes a cluster kind for an error message, for example as "a store". The argument may be untrusted input, or
+     * a kind that only a later version knows.
      */
     public static String describe(String kind) {
         if (kind.equals(STORE)) {

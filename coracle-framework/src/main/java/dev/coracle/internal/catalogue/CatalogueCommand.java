@@ -126,9 +126,9 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Creates groups like {@link Declare}, for groups that run on only some of the hosts.
+     * Creates the declared groups like {@link Declare}, but places each group on a subset of the hosts.
      *
-     * @param layouts the layout of each declared group, by group name
+     * @param layouts the hosts on which each group is to run, by group name
      */
     record Place(Declare declare, Map<String, GroupHostLayout> layouts) implements CatalogueCommand {
         private static final int TAG = 3;
@@ -228,12 +228,13 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Atomically creates groups at run time.
+     * Atomically creates groups that are requested at run time rather than declared on a host's builder.
      *
-     * @param layouts the hosts of each group, by group name; a group without a layout gets a replica on every voting
+     * @param layouts the hosts of each group, by group name; a group that is not listed gets a replica on every voting
      *     host
-     * @param firstKey the next unused replica key at the time when the command was planned. The command is ignored if
-     *     that key has been used since, so that a delayed duplicate cannot recreate a deleted group.
+     * @param firstKey the next unused replica key (the ID of a replica in a host's shared log) when the command was
+     *     created. The command is ignored if that key has been used since. A delayed duplicate of the command therefore
+     *     cannot recreate a group that was deleted meanwhile.
      */
     record Create(Declare declare, Map<String, GroupHostLayout> layouts, long firstKey) implements CatalogueCommand {
         private static final int TAG = 7;
@@ -271,8 +272,8 @@ public sealed interface CatalogueCommand {
         /**
          * Reports that one host's replica of a deleted group has stopped.
          *
-         * @param voters the number of voters in the replica's last configuration that were not being removed, or 0 if
-         *     the replica never ran or its host was removed
+         * @param voters the number of voters in the replica's last configuration, not counting those that were being
+         *     removed. It is 0 if the replica never ran, or if its host was removed
          */
         public record Stop(String group, long id, long host, int voters) {}
 
@@ -295,8 +296,9 @@ public sealed interface CatalogueCommand {
     }
 
     /**
-     * Reserves {@code count} replica keys, which identify replicas in a host's shared log, for the logs that a restore
-     * is about to write. The command takes effect only if {@code firstKey} is still the next unused key.
+     * Reserves {@code count} replica keys for the replicas that a restore is about to create. A replica key identifies
+     * a replica in its host's shared log. The command takes effect only if {@code firstKey} is still the next unused
+     * key.
      */
     record Reserve(long firstKey, int count) implements CatalogueCommand {
         private static final int TAG = 10;

@@ -64,8 +64,8 @@ final class CatalogueTransition {
     }
 
     /**
-     * Creates groups at run time. Their cluster IDs are not checked against those of existing groups, because the
-     * random seed makes a collision negligible.
+     * Creates groups that are requested at run time. The new groups' cluster IDs are derived from a random seed. A
+     * collision with an existing group is so unlikely that this method does not check for one.
      */
     CatalogueState create(Create command) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
@@ -150,7 +150,8 @@ final class CatalogueTransition {
     }
 
     CatalogueState found(Found command) {
-        // Add the new groups without replicas first. Each group's restore plan adds its replica afterward.
+        // First add the new groups with no replicas. Applying the restore plans below then gives each group its one
+        // replica.
         for (GroupDeclaration declared : command.declarations()) {
             boolean created = takeName(declared);
             setShards(declared.name(), declared.shards());

@@ -33,7 +33,10 @@ public record GroupRestorePlan(
         return (int) (memberId >>> Integer.SIZE);
     }
 
-    /** Returns whether the group is still in the state for which this restore or recovery was planned. */
+    /**
+     * Returns whether this plan can still be applied, that is, whether the group has not changed in a conflicting way
+     * since the plan was made. {@code row} is the group's catalogue row, or null if the group does not exist.
+     */
     public boolean fits(@Nullable CatalogueGroupRecord row) {
         if (row == null) {
             return replaced == 0;

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * Locates one hosted group for a client, using the result of the latest {@linkplain GroupLocationResolver lookup}. Thread-safe.
  */
 final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocationResolver.Client {
-    /** A validated location of the group, and the ID of the cluster of hosts that reported it. */
+    /**
+     * The group's catalogue row, which says where the group runs. {@code rootId} is the cluster ID of the hosts that
+     * reported the row.
+     */
     private record Place(long rootId, CatalogueGroupRecord row) {}
 
     private final ExpectedGroupDescriptor expected;
@@ -66,7 +69,10 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
         return deleted;
     }
 
-    /** Returns whether the given group is a newer group with the same name as the one that this locator has located. */
+    /**
+     * Returns whether {@code row} describes a group that was created later than the group that this locator first found
+     * under the same name.
+     */
     boolean precedes(CatalogueGroupRecord row) {
         Place known = first;
         return known != null && known.rootId == cluster.id() && known.row.id() < row.id();

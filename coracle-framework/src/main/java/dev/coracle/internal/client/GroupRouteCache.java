@@ -77,7 +77,10 @@ public final class GroupRouteCache {
             return gate;
         }
 
-        /** Returns the hosts that have a replica of the group, or an empty list until the group has been located. */
+        /**
+         * Returns the hosts that have a replica of the group. The list is empty until the client has looked up where
+         * the group runs.
+         */
         public List<Member> members() {
             return locator.members();
         }
@@ -122,8 +125,8 @@ public final class GroupRouteCache {
     private final Map<ExpectedGroupDescriptor, Group> groups = new LinkedHashMap<>();
 
     /**
-     * Routes that were removed from the cache but may still be in use, and must be closed with the client. Guarded by
-     * {@link #groups}.
+     * Routes that were evicted from the cache but may still be in use. They are kept so that they can be closed when
+     * the client is closed. Guarded by {@link #groups}.
      */
     private final Deque<WeakReference<RemoteRequestRouter>> former = new ArrayDeque<>();
 
@@ -227,9 +230,9 @@ public final class GroupRouteCache {
     }
 
     /**
-     * Keeps a weak reference to the route of an evicted group, so that the route can be closed with the client. Also
-     * checks the two oldest such references and drops them if they are cleared, so that the list does not grow without
-     * limit.
+     * Keeps a weak reference to the route of an evicted group, so that the route can be closed when the client is
+     * closed. To bound the number of such references, each call also examines the two oldest, and drops them if their
+     * routes have been garbage-collected.
      */
     private void retire(Group group) {
         for (int i = 0; i < 2 && !former.isEmpty(); i++) {

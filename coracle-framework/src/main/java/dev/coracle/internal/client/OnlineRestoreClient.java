@@ -122,8 +122,9 @@ public final class OnlineRestoreClient {
             }
             requireEnd(backups, each);
             if (required.level() > CompatibilityVersion.PLACEMENT.level()) {
-                // Make the cluster require the backup's format level before the groups are activated, because any host
-                // may later get a replica and must be able to read it.
+                // The backup uses a newer data format (format level). Make the cluster require that level before the
+                // groups are activated, because any host may later get a replica and must then be able to read the
+                // data.
                 await(root.sendVoid(RequireVersionTask.ofOperator(required.level(), 0))
                         .thenApply(done -> true));
             }
@@ -191,7 +192,10 @@ public final class OnlineRestoreClient {
         }
     }
 
-    /** Uploads one group's restored snapshot and log to its host, and returns the version that the group requires. */
+    /**
+     * Uploads one group's snapshot and log to the host that will run it. Returns the minimum version that is needed to
+     * read the uploaded data.
+     */
     private CompatibilityVersion send(
             GroupBackupFormat.Reader reader,
             GroupRestorePlan founding,

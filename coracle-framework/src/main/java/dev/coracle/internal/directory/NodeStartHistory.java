@@ -102,7 +102,10 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
         }
     }
 
-    /** Returns the ID for the next start. */
+    /**
+     * Returns the ID for the node's next start. Its upper half is the previous start's counter plus one, and its lower
+     * half comes from {@code random}. If the history is empty, the ID is {@code random} itself.
+     */
     long nextId(long random) {
         return ids.isEmpty()
                 ? random

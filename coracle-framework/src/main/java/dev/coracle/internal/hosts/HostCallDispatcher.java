@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Dispatches incoming calls by kind to the host's own handlers, and all other kinds to its root group. The handlers are
- * registered before the port opens.
+ * Dispatches a host's incoming calls. If the host has registered a handler for the call's kind, the call goes to that
+ * handler. Otherwise it goes to the host's root group. All handlers are registered before the port opens.
  */
 final class HostCallDispatcher implements CallHandler {
     interface Handler {
@@ -49,7 +49,8 @@ final class HostCallDispatcher implements CallHandler {
                 GroupCallDispatcher.refuse(kind, e, responder);
             }
         } else if (from == RawNode.NONE && call.isClientAccessToState()) {
-            // Refuse clients: only hosts may access the catalogue, whose commands create and drop replicas.
+            // A client's command or query would reach the root group here, so refuse it. The root group stores the
+            // catalogue, whose commands create and drop replicas, and only hosts may access it.
             responder.refuse(Phrase.IS_HOST.words() + ", and the request names none of its groups. Use a HostClient");
         } else {
             root.handle(from, kind, request, responder);
@@ -67,8 +68,8 @@ final class HostCallDispatcher implements CallHandler {
     }
 
     /**
-     * Returns a reply that sends the encoded result to the caller, or on failure tells it whether the request may have
-     * taken effect.
+     * Returns a reply callback that sends the encoded result to the remote caller. On failure, the callback tells the
+     * caller whether the request was refused or may have taken effect.
      */
     static <T> Reply<T> answering(Responder responder, Function<T, byte[]> encoder) {
         return ReplyCallbacks.of(result -> responder.answer(encoder.apply(result)), failure -> {

@@ -25,6 +25,9 @@ public interface MembershipProtocol {
     /** Called on the applier thread after a membership change. */
     default void membershipChanged() {}
 
-    /** Asks the leader to record this member's address if it differs from the log. Called on the worker thread. */
+    /**
+     * Asks the leader to record this member's current address, if the Raft log has a different address for this member.
+     * Called on the worker thread.
+     */
     default void announce() {}
 }

@@ -79,7 +79,10 @@ final class MemberStarter {
         this.onNodeStarted = onNodeStarted;
     }
 
-    /** Starts the member, and returns when it participates in the cluster or is only waiting for other members. */
+    /**
+     * Starts the member. Returns once the member participates in the cluster, or once its start depends only on other
+     * members.
+     */
     void start(MemberConfiguration<?, ?, ?> settings, long deadlineNanos) throws StartException, StorageException {
         ClusterIdentityFile file = directory.member();
         LOG.info(
@@ -115,8 +118,8 @@ final class MemberStarter {
                 throw new CompletionException(e);
             }
         });
-        // Also stop waiting if the member stops, because that closes the worker, and the calls to the other members
-        // would then never finish.
+        // Also stop waiting if this member stops. Stopping closes the worker thread, so the pending calls to the other
+        // members would never finish.
         BlockingWaits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
         nodeStart.requireRunning();
         if (check.confirmed().isDone()) {
@@ -200,8 +203,8 @@ final class MemberStarter {
     }
 
     /**
-     * Returns whether a failed join is worth retrying: the cluster has no leader, or the leader cannot reach this
-     * member, whose host name may not resolve yet.
+     * Returns whether a failed join is worth retrying. It is if the cluster has no leader. It is also if the leader
+     * cannot reach this member, because this member's host name may not resolve yet.
      */
     private boolean isTemporary(StartException failure) {
         return !(failure.getCause() instanceof InterruptedException)
@@ -235,7 +238,10 @@ final class MemberStarter {
         await(accepted);
     }
 
-    /** Waits for a step of the join until the deadline. After that, the step continues in the background. */
+    /**
+     * Waits until a step of joining the cluster completes, the member stops, or the deadline passes. A step that is
+     * unfinished at the deadline continues in the background.
+     */
     private void awaitUntil(CompletableFuture<VoidResult> step, long deadlineNanos)
             throws StartException, StorageException {
         CompletableFuture<VoidResult> timeout = new CompletableFuture<>();

@@ -134,7 +134,10 @@ public final class RaftifyService<C, R extends @Nullable Object> implements Raft
                         reply.done(new ChangeConfigResponse(resultType(failure), List.of(), peers(), failure.text())));
     }
 
-    /** Waits until the change is applied locally, because the response lists this node's view of the members. */
+    /**
+     * Responds to a membership change request once this node has applied the change. The response lists the members as
+     * this node knows them, so an earlier response would be out of date.
+     */
     private void replyWhenApplied(
             List<ConfChangeSingle> changes, List<Long> ids, long deadlineNanos, Reply<ChangeConfigResponse> reply) {
         List<ConfChangeSingle> resolved = new ArrayList<>();

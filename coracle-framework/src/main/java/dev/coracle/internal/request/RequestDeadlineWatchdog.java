@@ -79,8 +79,8 @@ public final class RequestDeadlineWatchdog {
                     },
                     delayNanos);
         } catch (OutOfMemoryError e) {
-            // The check could not be scheduled, so let this request continue unwatched. The next request tries to
-            // schedule the check again.
+            // The deadline check could not be scheduled. Let the current request run anyway, and clear the flag so that
+            // the next request tries to schedule the check again.
             synchronized (this) {
                 scheduled = false;
             }

@@ -23,7 +23,8 @@ public interface RequestSubmitterContext {
     Throwable failure();
 
     /**
-     * Returns whether requests go to a group that runs on hosts. If so, error messages name hosts instead of members.
+     * Returns whether the requests go to a group on multi-group hosts rather than to standalone members. If so, error
+     * messages refer to hosts instead of members.
      */
     default boolean isHosted() {
         return false;

@@ -14,7 +14,7 @@ public final class LogRetentionHolds {
     public final class Hold implements AutoCloseable {
         private volatile long first;
 
-        /** Allows the entries before the given index to be compacted. */
+        /** Stops protecting the log entries before the given index, so that they may be compacted. */
         public void beginAt(long index) {
             first = index;
         }

@@ -69,7 +69,9 @@ public record MemberTable(
         return members.get(id);
     }
 
-    /** Returns a copy in which {@code nextId} has been reserved. */
+    /**
+     * Returns a copy in which {@code nextId} is incremented, which reserves the previous value for a joining member.
+     */
     MemberTable withReserved() {
         return new MemberTable(members, removed, nextId + 1, required);
     }
@@ -91,9 +93,10 @@ public record MemberTable(
     }
 
     /**
-     * Returns the table that results when a configuration takes effect.
+     * Returns the member table that results from switching to the given Raft configuration. Members that are not in the
+     * configuration are recorded as removed.
      *
-     * @param updates the member details carried by the change, by member ID
+     * @param updates the addresses and data directory IDs that the configuration change carries, by member ID
      */
     public MemberTable withConfiguration(ConfState configuration, SortedMap<Long, Details> updates) {
         SortedMap<Long, Details> current = MemberIds.byId();

@@ -276,8 +276,9 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
                         .withRequiredApplicationVersion(required().application()),
                 data);
         effects.afterEntry(index);
-        // Add the entry to the hash only after applying it. Otherwise members that stop at this entry could report
-        // their hash for it, and make the members that skip the entry look diverged.
+        // Add the entry to the hash of applied entries only after applying it. An entry that makes members fail may be
+        // skipped by an operator, and is then hashed differently. If a failed member had already hashed it normally,
+        // the members that skip it would appear to have diverged.
         if (index == lastSkippedIndex) {
             hash.addSkipped(index, term, data);
         } else if (uncertain) {
@@ -367,7 +368,10 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return new ClientSessionTable.Outcome.Applied(result);
     }
 
-    /** Records an applied command in its session, even if its result cannot be encoded. */
+    /**
+     * Records a command and its result in the client's session. If the result cannot be encoded, the command is still
+     * recorded as applied.
+     */
     private void recordResult(EntryEnvelope.InSession command, long index, R result) {
         try {
             sessions.applied(command, index, ApplicationCodeGuard.call(encodeResult, result));
@@ -569,8 +573,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         sessions.restore(head.sessions());
         onSessions.accept(sessions);
         AppliedEntryHashChain.Point point = head.hash();
-        // If the snapshot has no hash, start a new hash chain at its index. That chain cannot be compared with the
-        // chains of members that started hashing earlier.
+        // If the snapshot contains no hash of the applied entries, start a new hash at the snapshot's index. The new
+        // hash cannot be compared with those of members that started hashing at an earlier index.
         hash.restore(point == null ? new AppliedEntryHashChain.Point(metadata.index(), metadata.index(), 0) : point);
         if (stateText != null && LOG.isDebugEnabled()) {
             LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCodeGuard.format(stateText));

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * succeeds.
  */
 public final class SnapshotExceptionGuard {
-    /** A warning that the application's code made the last snapshot fail, or null if it did not. */
+    /** The warning to report if the last snapshot failed because the application's code threw. Null otherwise. */
     private volatile @Nullable String warning;
 
     public List<String> warnings() {

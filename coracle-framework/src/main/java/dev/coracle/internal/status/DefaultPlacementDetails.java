@@ -18,7 +18,7 @@ public record DefaultPlacementDetails(
         Map<String, List<String>> zonesAtRisk,
         List<String> warnings)
         implements PlacementDetails {
-    /** Empty details, used for an older host that reports none. */
+    /** The empty placement details, which are used for an older host that does not report any. */
     public static final DefaultPlacementDetails NONE =
             new DefaultPlacementDetails(Map.of(), Map.of(), Map.of(), Map.of(), List.of());
 

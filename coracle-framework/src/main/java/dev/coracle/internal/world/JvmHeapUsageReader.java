@@ -81,8 +81,9 @@ final class JvmHeapUsageReader {
     }
 
     /**
-     * Returns a pool's usage after its last collection. For G1's old generation it returns the current usage, because
-     * on Java 17 young collections fill that pool without updating the figure.
+     * Returns a memory pool's usage after its last garbage collection. For G1's old generation, returns the current
+     * usage instead. On Java 17, young collections promote objects into that pool without updating its usage after
+     * collection.
      */
     private static @Nullable MemoryUsage afterLastCollection(MemoryPoolMXBean pool) {
         return pool.getName().equals("G1 Old Gen") ? pool.getUsage() : pool.getCollectionUsage();

@@ -109,7 +109,10 @@ public final class Burst {
         return this == other;
     }
 
-    /** Returns a precomputed hash, because computing the identity hash of a locked object would inflate its monitor. */
+    /**
+     * Returns a precomputed hash code. The default {@code Object.hashCode} would be slow here, because calling it on a
+     * locked object forces the JVM to inflate the object's monitor.
+     */
     @Override
     public int hashCode() {
         return hash;
@@ -182,8 +185,9 @@ public final class Burst {
     }
 
     /**
-     * Defers a flush like {@link #defer}, but also works while the batch is already running its deferred flushes. The
-     * new flush then runs after the remaining ones, so that it runs only once even if several of them request it.
+     * Defers a flush like {@link #defer}, but can also be called from another deferred flush while {@link #run} is
+     * finishing. The new flush then runs after all other pending flushes. It therefore runs only once, even if several
+     * of those flushes request it.
      */
     public static boolean deferBehindOthers(Flush flush) {
         Burst burst = CURRENT.get();

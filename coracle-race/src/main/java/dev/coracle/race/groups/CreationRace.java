@@ -122,7 +122,10 @@ final class CreationRace {
         }
     }
 
-    /** Creates groups, gives each a command, and deletes them. Returns the milliseconds until all commands were acknowledged. */
+    /**
+     * Creates {@code count} groups, proposes one command to each, and then deletes them. Returns the milliseconds from
+     * the start until all commands were acknowledged.
+     */
     private double cycle(int count) {
         RaftHost host = hosts.get(created % hosts.size());
         List<String> names =

@@ -42,8 +42,8 @@ final class Population {
     }
 
     /**
-     * Writes the keys, acquires the locks and opens the watches through the connection {@code resident}. Each key is
-     * covered by one watch.
+     * Loads the test data into the store through the client {@code resident}. Writes the keys, acquires the locks, and
+     * opens the watches so that exactly one watch covers each key.
      */
     void settle(Store resident) throws InterruptedException, ExecutionException {
         // Make the same number of puts for every key count. This fills the store's revision history, and gives every

@@ -71,8 +71,8 @@ final class Sender {
         try {
             if (!connection.isOpen()) {
                 if (message instanceof Message.InstallSnapshot) {
-                    // Deliver the snapshot anyway, because its data is already stored and only the node can record or
-                    // delete it.
+                    // The sender has disconnected, but deliver the snapshot message anyway. The snapshot's data is
+                    // already on disk, and only the node can install or delete it.
                     context.offer(message);
                 }
                 return;

@@ -54,7 +54,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     private @Nullable Future<?> deadline;
 
-    /** Whether a read has been requested and has not delivered anything yet. */
+    /** Whether this connection has asked Netty to read, and has not received any input since. */
     private boolean wanting;
 
     ServerConnection(TransportContext context, HttpServer server, Channel channel, ConnectionLimit.Place place) {
@@ -146,7 +146,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
             answer = channel.writeAndFlush(context.replies.stream());
             stream = writer;
             writer.attach(channel);
-            // Keep reading only to detect when the peer closes the connection.
+            // No more requests are expected on this connection. Keep reading only to detect when the peer closes it.
             read();
         }
     }

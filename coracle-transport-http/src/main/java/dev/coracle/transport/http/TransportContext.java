@@ -35,8 +35,8 @@ final class TransportContext {
     final Replies replies;
 
     /**
-     * Whether a snapshot message that exceeds the maximum frame size is being received. Only one is allowed at a time.
-     * Used only by the event loop.
+     * Whether the transport is currently receiving a snapshot message that is larger than the maximum frame size. Only
+     * one such message may be received at a time. Used only by the event loop.
      */
     boolean longMessage;
 

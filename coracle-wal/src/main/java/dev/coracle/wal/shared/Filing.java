@@ -111,8 +111,9 @@ final class Filing {
     }
 
     /**
-     * Selects the next batch of groups whose entries will be moved to files. Groups with nothing to write are marked as
-     * done. A batch's entries are limited to the size of one entry file, to bound memory use.
+     * Selects the next batch of groups whose entries will be moved from the journal to their own files. Groups with too
+     * little to write are marked as done instead. To bound memory use, the batch ends once its entries reach the size
+     * of one entry file.
      */
     private List<Append> nextBatch(long round) throws IOException {
         List<Append> batch = new ArrayList<>();
@@ -154,8 +155,8 @@ final class Filing {
     }
 
     /**
-     * Handles a group whose entry files cannot be written. Its entries are stored in the journal's snapshot instead. If
-     * writing fails again in the next compaction, the group is marked as failed.
+     * Handles a failure to write a group's entry files. The group's entries are stored in the journal's snapshot
+     * instead. If writing the files fails again in the next journal compaction, the group is marked as failed.
      */
     private void onUnwritable(GroupLog group, GroupStorageException failure) {
         if (unwritable.add(group.key())) {

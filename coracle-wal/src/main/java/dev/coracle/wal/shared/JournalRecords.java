@@ -44,7 +44,10 @@ final class JournalRecords {
         return head(SNAPSHOT, key).snapshot(snapshot).take();
     }
 
-    /** Encodes a record stating that recovery ignored the group's received snapshot, because it was not committed. */
+    /**
+     * Encodes the journal record that discards a snapshot that a group received from its leader. Recovery writes this
+     * record if the snapshot was never committed.
+     */
     static byte[] abandon(long key) {
         return head(ABANDON, key).take();
     }

@@ -34,8 +34,8 @@ record MachineMap(RaftHost host, GroupType<Shard.Request, String, Shard> type, S
     }
 
     /**
-     * Returns a summary of each shard. Reads the local replica if the shard is on every host, and otherwise uses a
-     * client.
+     * Returns a summary of each shard's contents. A shard that has a replica on every host is read from the local
+     * replica. Any other shard is queried through a client.
      */
     @Override
     public List<String> summaries(List<PlacementStatus.Group> shards) {

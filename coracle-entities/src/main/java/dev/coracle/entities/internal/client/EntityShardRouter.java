@@ -52,8 +52,8 @@ public final class EntityShardRouter {
     }
 
     /**
-     * Sends a request to a shard. Throws if called inside a command or query, and reports an undecodable response as a
-     * {@code RaftException}.
+     * Sends a request to a shard, and decodes the response with {@code reader}. If decoding fails, the future fails
+     * with a {@code RaftException}. Throws if it is called from inside an entity's command or query.
      */
     <T extends @Nullable Object> CompletableFuture<T> request(
             int shard,

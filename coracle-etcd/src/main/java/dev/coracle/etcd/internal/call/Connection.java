@@ -1,6 +1,9 @@
 package dev.coracle.etcd.internal.call;
 
-/** The state shared by the calls of one connection, mainly the connection's shares of the server's limits. */
+/**
+ * The state that all calls on one client connection share. It mainly tracks how much of each server-wide limit the
+ * connection uses.
+ */
 public final class Connection {
     /** The server-wide limits that all connections share. */
     static final class Capacity {

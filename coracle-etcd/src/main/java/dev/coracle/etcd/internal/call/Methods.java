@@ -47,9 +47,9 @@ public final class Methods extends HandlerRegistry {
     }
 
     /**
-     * The maximum number of streams that may buffer 32 KiB of responses, which is gRPC's default. All other calls may
-     * buffer only {@link #SHORT_QUEUE_BYTES}. The number is limited because tiny responses take ten times their encoded
-     * size in memory.
+     * The maximum number of streams that get gRPC's default response buffer of 32 KiB. All other calls may buffer only
+     * {@link #SHORT_QUEUE_BYTES}. Few streams get the large buffer because a tiny buffered response takes ten times its
+     * encoded size in memory.
      */
     private static final int MAX_LONG_QUEUES = 64;
 
@@ -87,9 +87,9 @@ public final class Methods extends HandlerRegistry {
     private volatile long behindTicks;
 
     /**
-     * Creates a registry without methods.
+     * Creates an empty registry of gRPC methods.
      *
-     * @param beforeStep runs before each task of a call, so that tests can inject failures
+     * @param beforeStep a test hook for injecting failures, which runs before each processing step of a call
      */
     public Methods(Limits limits, BooleanSupplier knowsLeader, BooleanSupplier isBehind, Runnable beforeStep) {
         this.isBehind = isBehind;

@@ -25,8 +25,9 @@ public final class EffectDigestProposer {
     private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /**
-     * The minimum interval between digest entries in a busy group that runs a {@code DecidingStateMachine}. Events and
-     * messages wait for their digest, so they are delayed by up to this time.
+     * The minimum interval between digest entries in a busy group that runs a {@code DecidingStateMachine}. An event or
+     * message is delivered only after a digest that covers it has been logged, so it may be delayed by up to this
+     * interval.
      */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProposalThrottle {
     /**
-     * The entries in flight may together use at most {@code 1 / PARTS_OF_LIMIT} of a memory limit. Their usage is
-     * estimated from that of recent entries.
+     * Limits the memory that the proposed but unapplied entries may add: together, at most {@code 1 / PARTS_OF_LIMIT}
+     * of the lowest memory limit. The memory per entry is estimated from recently applied entries.
      */
     private static final int PARTS_OF_LIMIT = 4;
     /**
@@ -64,8 +64,8 @@ public final class ProposalThrottle {
     private int inFlight;
 
     /**
-     * The number of entries in {@link #inFlight} whose outcome is unknown. They may still be applied, so they still
-     * count toward the limit on entries in flight.
+     * The number of proposals counted in {@link #inFlight} whose outcome is unknown. Their entries may still be
+     * applied, so they keep counting toward the limit on unapplied entries.
      */
     private int inDoubt;
 

@@ -19,9 +19,9 @@ public final class StateMachineLivenessProbe {
     private static final Duration VALIDITY = Duration.ofSeconds(5);
 
     /**
-     * The length of the wall-clock time slot in which one voter may start work that could crash or hang it. The voters
-     * take turns, so that they do not all fail at once. The second half of each slot stays unused, to allow for clock
-     * skew.
+     * The length of the wall-clock time slot that each voter gets in turn. A voter starts work that could crash or hang
+     * it only in its own slot, so that the voters do not all fail at once. The second half of each slot stays unused,
+     * to allow for clock skew.
      */
     private static final long SLOT_MILLIS = 2000;
 

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
  * it starts the surviving one. Thread-safe.
  */
 public final class SurvivingReplicaVerifier {
-    /** How long the result of a verification is cached for repeated requests. */
+    /** How long the result of verifying a replica's files is cached for repeated requests. */
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**

@@ -51,8 +51,8 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     }
 
     /**
-     * Returns whether a group's catalogue row lists all of the group's current voters. If not, the row is stale, and
-     * may still list a replica that has since been replaced.
+     * Returns whether a group's catalogue row lists all of the group's current voters. A row that does not is out of
+     * date, so a replica that it lists may already have been replaced.
      */
     private static boolean listsAll(CatalogueGroupRecord row, List<Long> voters) {
         return row.replicas().stream()

@@ -69,8 +69,8 @@ final class PreferredLeaderTakeover {
     }
 
     /**
-     * Campaigns repeatedly until a new group has had an election. One campaign is not enough, because the other hosts
-     * drop vote requests until they have started their replicas of the group.
+     * Starts elections repeatedly until a newly created group has had its first election. One attempt is not enough,
+     * because the other hosts drop vote requests until they have started their replicas of the group.
      */
     void campaign(RaftNode node) {
         campaign(node, timing.nanoTime() + CAMPAIGN_TIMEOUTS * timing.electionNanos(), timing.tickNanos() / 8);
@@ -89,8 +89,8 @@ final class PreferredLeaderTakeover {
     }
 
     /**
-     * Schedules a request for the leadership if this replica should make one. Called when the preferred leader order,
-     * the members or the leader may have changed.
+     * Schedules a request for the leadership if this replica is the preferred leader, is a voter, and has attempts
+     * left. Called whenever the order of preferred leaders, the members or the leader may have changed.
      */
     void check(LeaderTaskContext local, List<Long> currentOrder) {
         long id = local.node().id();

@@ -12,11 +12,12 @@ import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 
 /**
- * Aborts a replica that is being moved to this host if it is about to fill the heap or the disk. Thread-safe.
+ * Stops a replica that is being moved to this host if loading the group's state is about to fill the host's heap or
+ * disk. Thread-safe.
  *
- * <p>The guard is switched off, and its {@link ReplicaLoadingMarkerFile} is durably deleted, before the replica applies the
- * entry that adds it to the group. The replica cannot vote before that, so aborting it never costs the group its
- * majority.
+ * <p>The guard ends just before the replica applies the log entry that adds it to the group. At that point, the guard
+ * also durably deletes its {@link ReplicaLoadingMarkerFile}. The replica cannot vote until then, so stopping it never
+ * costs the group its majority.
  */
 final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener {
     /** The stop cause of a replica that was aborted for lack of heap or disk space. */
@@ -53,7 +54,10 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
         watchesHeap = !onDisk && heap.maxBytes() > 0;
     }
 
-    /** Returns whether a replica that is about to start still has to load its group's state, and so needs a guard. */
+    /**
+     * Returns whether a replica that is about to start needs this guard. It does if it is being moved to this host and
+     * has not finished loading its group's state.
+     */
     static boolean isNeeded(CatalogueGroupRecord row, CatalogueReplicaRecord replica, SharedReplicaFiles files) {
         return row.assignment() != null
                 && !row.firstMembers().contains(replica.memberId())
@@ -61,7 +65,10 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
                         || files.loadingMark(replica.key()).exists());
     }
 
-    /** Aborts the replica if disk space runs so low that the other groups might soon have to refuse commands. */
+    /**
+     * Stops the incoming replica if the disk is so full that the host's other groups might soon have to refuse
+     * commands.
+     */
     void checkDisk() {
         long freeBytes = ended ? -1 : files.usableBytes();
         if (freeBytes >= 0

@@ -244,7 +244,8 @@ public final class ReplicaSlot {
             var unused =
                     replica.storage().released().thenRun(() -> worker.execute(() -> release(replica, reason.text())));
         } else if (replica.lifecycle().suspectsFiles() && FailureAdvice.isTemporary(reason.cause())) {
-            // Restart after a temporary failure, as a supervisor would restart a standalone member.
+            // The failure is temporary, so restart the replica after a pause. For a standalone member, a process
+            // supervisor would do this.
             worker.schedule(() -> restart(new CompletableFuture<>()), RESTART_PAUSE_NANOS);
         }
     }
@@ -354,8 +355,9 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Returns a future that completes when the replica has reached the given stage of its startup. Pending catalogue
-     * changes are processed first. If there is no replica afterward, the future completes without waiting.
+     * Returns a future that completes when the replica has reached a stage of its startup. {@code stage} selects the
+     * replica's future for that stage. Pending catalogue changes are processed first. If no replica has been started
+     * after those changes, the returned future completes immediately.
      */
     CompletableFuture<VoidResult> after(Function<StartedReplica, CompletableFuture<?>> stage) {
         CompletableFuture<VoidResult> reached = new CompletableFuture<>();
@@ -411,8 +413,8 @@ public final class ReplicaSlot {
     }
 
     /**
-     * Returns whether this host's application is incompatible with the group's log. If an incoming replica revealed the
-     * problem, the result stays true after that replica's move has been undone.
+     * Returns whether this host's application is incompatible with the group's log. If this was detected while a
+     * replica was being moved to this host, the result stays true even after the move has been undone.
      */
     boolean contradictsLog() {
         return status().contradictsLog() || hasContradicted;
@@ -442,7 +444,10 @@ public final class ReplicaSlot {
         return current == null || current.concerns(host);
     }
 
-    /** Returns the latest view that the most recently started Raft node published, or null if none has run. */
+    /**
+     * Returns the last status ({@code NodeView}) that this replica's most recently started Raft node has published, or
+     * null if there is no such node.
+     */
     @Nullable
     NodeView lastView() {
         StartedReplica last = state.started();

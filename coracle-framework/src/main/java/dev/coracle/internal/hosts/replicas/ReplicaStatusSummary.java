@@ -91,7 +91,10 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
         return WarningClassifier.hangs(warnings) || WarningClassifier.storesNothing(warnings);
     }
 
-    /** Returns the usage of the limits that are closest to being reached, each labeled with its group's name. */
+    /**
+     * Returns the usage of the few resource limits that are closest to being reached, across all replicas on this host.
+     * Each item's name is prefixed with the name of its group.
+     */
     List<Usage> usage() {
         return samples.stream()
                 .flatMap(sample -> sample.usage().stream()

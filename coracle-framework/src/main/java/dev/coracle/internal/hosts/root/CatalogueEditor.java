@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Applies requested changes to the catalogue, with retries. Thread-safe. Callbacks run on the root group's worker. */
 public final class CatalogueEditor {
-    /** Chooses the catalogue command for a request, based on an up-to-date catalogue. */
+    /** Chooses the catalogue command that carries out a requested change, given the catalogue's current state. */
     public interface Decision {
         /**
-         * Returns the command to propose, or null if nothing is left to do. Called again if the command turned out to
-         * be stale, or its outcome is unknown.
+         * Returns the command to propose, or null if the catalogue needs no further change. This method is called again
+         * if the catalogue changed before the command was applied, or if the command's outcome is unknown.
          *
-         * @throws IllegalArgumentException to refuse the request
+         * @throws IllegalArgumentException to refuse the requested change
          */
         @Nullable
         CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers);
@@ -81,7 +81,10 @@ public final class CatalogueEditor {
         worker.schedule(task, delayNanos);
     }
 
-    /** Wraps a reply so that it completes only once, and fails if the deadline passes or the host stops. */
+    /**
+     * Returns a wrapper that completes {@code reply} at most once. The wrapper fails the reply if the deadline passes
+     * or the host stops.
+     */
     public <T> Reply<T> bounded(long deadlineNanos, Reply<T> reply) {
         CompletableFuture<Runnable> outcome = new CompletableFuture<>();
         var unused = outcome.thenAccept(Runnable::run);
@@ -145,7 +148,10 @@ public final class CatalogueEditor {
         });
     }
 
-    /** Applies a change, and replies with a catalogue state that includes it. */
+    /**
+     * Makes the catalogue change that {@code decision} chooses. Completes {@code reply} with a catalogue state that
+     * includes the change.
+     */
     public void change(long deadlineNanos, Decision decision, Reply<CatalogueState> reply) {
         if (hold.isHeld()) {
             hold.delay(deadlineNanos, () -> changeNow(deadlineNanos, decision, reply));

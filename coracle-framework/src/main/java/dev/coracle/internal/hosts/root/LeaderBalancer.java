@@ -27,7 +27,8 @@ public final class LeaderBalancer {
     /**
      * Creates a host's leader balancer.
      *
-     * @param protocols a live view of the membership protocols of the running replicas
+     * @param protocols the membership handlers of this host's running replicas. The list is not copied, so that later
+     *     changes to it are seen
      */
     LeaderBalancer(
             long host,

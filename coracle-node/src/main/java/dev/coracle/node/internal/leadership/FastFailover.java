@@ -61,7 +61,10 @@ public final class FastFailover {
     private long dueNanos;
     private int campaigns;
 
-    /** The ID at which the campaign order starts. The voters follow in ascending order of ID, wrapping around. */
+    /**
+     * The member ID that determines which voter campaigns first in a fast failover. The voters campaign in ascending
+     * order of ID, starting at this value and wrapping around.
+     */
     private long firstId;
 
     /**
@@ -71,7 +74,7 @@ public final class FastFailover {
      */
     private boolean yielded;
 
-    /** The time between two campaigns of this node. */
+    /** How long this node waits before it campaigns again during a fast failover. */
     private long roundNanos;
 
     public FastFailover(

@@ -81,8 +81,8 @@ public final class Loop extends NodeAgent {
     private static final long STOPPED_REST_NANOS = 1_000_000_000;
 
     /**
-     * An iteration that handles fewer items than this has drained its input queues, because each queue's limit per
-     * iteration is at least this high.
+     * The number of items below which an iteration of the event loop is known to have emptied its input queues. This
+     * holds because each queue's limit on items per iteration is at least this number.
      */
     private static final int SMALL_TURN = 256;
 
@@ -310,8 +310,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Checks whether this event loop schedules its own wake-ups for ticks through {@link #restNanos}. If not, the
-     * caller must run it every half tick.
+     * Returns whether {@link #restNanos} takes the next Raft tick into account. If it does not, the caller must run
+     * this event loop at least twice per tick interval.
      */
     public boolean restsUntilTick() {
         return ticks.havePhase();
@@ -389,7 +389,8 @@ public final class Loop extends NodeAgent {
         nodeState.publish();
         readiness.update();
         rareWork += planCollection();
-        // Wake the state machine's thread first, so that it works while the messages are being sent.
+        // Hand committed entries to the state machine's thread before sending messages, so that applying and sending
+        // overlap.
         applier.feed();
         // Under load, wait longer before announcing a new commit index to followers, because a later append will
         // probably carry it. On a thread that is shared with other nodes, that append takes longer to come.
@@ -447,7 +448,10 @@ public final class Loop extends NodeAgent {
         }
     }
 
-    /** Returns memory that this node no longer needs to the budgets that it shares with other nodes. */
+    /**
+     * Gives the memory that this node has reserved but no longer needs back to the memory budgets that all nodes in the
+     * process share.
+     */
     private void returnUnusedMemory() {
         shares.releaseReserved();
         shares.applying.setHanging(health.isInLongCall());
@@ -579,8 +583,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Stops reading log entries from disk for an unresponsive follower, so that other followers can use that memory.
-     * Replication resumes when the follower responds to a heartbeat.
+     * Discards the log entries that were read from disk for an unresponsive follower, and pauses replication to it.
+     * This frees memory for the other followers. Replication resumes when the follower responds to a heartbeat.
      */
     private void onSilentFollower(long follower) {
         log.dropFetched(follower);
@@ -657,7 +661,10 @@ public final class Loop extends NodeAgent {
         return message instanceof Message.ReadIndex && message.from() != id;
     }
 
-    /** Fails all unfinished requests, frees their memory, and closes any view of the state machine that was captured for a snapshot. */
+    /**
+     * Cleans up after the node has stopped. Fails all unfinished requests and frees their memory. Unless the loop
+     * shares its thread, also closes the state machine's unwritten snapshot views.
+     */
     @Override
     protected int afterStop() {
         shares.close();

@@ -52,8 +52,8 @@ final class TransportEvents {
     }
 
     /**
-     * Handles the queued transport reports and the data attached to heartbeats, and returns the number of items
-     * handled.
+     * Handles the queued reports from the transport, such as an unreachable peer, and the application data that has
+     * arrived with heartbeats. Returns the number of items handled.
      */
     int take(long nowNanos) {
         if (!inbox.takeHasEvents() && !reachedLimit) {

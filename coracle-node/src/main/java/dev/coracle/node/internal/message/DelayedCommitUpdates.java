@@ -35,8 +35,8 @@ final class DelayedCommitUpdates {
     private long waitNanos = WAIT_NANOS;
 
     /**
-     * Sets whether another append or commit is expected soon. If so, commit announcements are delayed for longer,
-     * including those that are already waiting.
+     * Sets whether another append or commit is expected soon. If so, messages that only announce a new commit index are
+     * delayed for longer. This also applies to messages that are already being delayed.
      */
     void expectMore(boolean expected) {
         waitNanos = expected ? LONG_WAIT_NANOS : WAIT_NANOS;

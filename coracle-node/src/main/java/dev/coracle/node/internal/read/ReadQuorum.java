@@ -14,8 +14,8 @@ public final class ReadQuorum {
     private final NodeState nodeState;
 
     /**
-     * The voters that responded fastest to the last heartbeat broadcast. The array has just enough elements to form a
-     * majority together with this node. Only the first {@link #answered} elements have been filled so far.
+     * The IDs of the voters that responded first to the last heartbeat broadcast. The array's length is the number of
+     * other voters that this node needs for a majority. Only the first {@link #answered} elements are valid.
      */
     private long[] quickest = {};
 
@@ -36,7 +36,10 @@ public final class ReadQuorum {
         onlyQuorum = value;
     }
 
-    /** Checks whether a message from the Raft core should be sent, or is a heartbeat that can be omitted. */
+    /**
+     * Returns true if a message from the Raft core must be sent. Returns false only for a heartbeat that is not needed
+     * to confirm reads with a majority.
+     */
     public boolean maybeSend(Message message) {
         if (!(message instanceof Message.Heartbeat)) {
             return true;

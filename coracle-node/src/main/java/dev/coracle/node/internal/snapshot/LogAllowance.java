@@ -16,8 +16,8 @@ public final class LogAllowance {
     private static final int SPARE_DIVISOR = 512;
 
     /**
-     * The smallest useful log size limit. A snapshot is never triggered by less log data than this. If the computed
-     * limit is smaller, no entries are kept before the snapshot.
+     * The smallest amount of new log data, in bytes, that triggers a snapshot. If the log size limit computed from the
+     * free disk space is below this value, entries that a snapshot covers are not kept at all.
      */
     private static final long MIN_BYTES = 64 << 10;
 

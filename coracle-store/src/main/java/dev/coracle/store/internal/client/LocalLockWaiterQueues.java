@@ -14,14 +14,18 @@ import java.util.concurrent.CompletableFuture;
  * the others cannot acquire the lock before it does. Thread-safe.
  */
 public final class LocalLockWaiterQueues {
-    /** The waiters of each queue, by the create revision of their keys. Empty inner maps are removed. */
+    /**
+     * This process's waiters, by the key range of their lock and then by the create revision of their own key. A lock
+     * without local waiters has no entry.
+     */
     private final Map<Span, NavigableMap<Long, CompletableFuture<Boolean>>> queues = new HashMap<>();
 
     LocalLockWaiterQueues() {}
 
     /**
-     * Adds a waiter, which must later call {@link #leave}. The future completes when no older local waiter remains, or
-     * when this waiter is woken or leaves.
+     * Adds a waiter for a lock. The caller must later call {@link #leave}. The returned future completes when this
+     * waiter becomes the oldest one in this process. It also completes if the waiter is woken explicitly or leaves the
+     * queue.
      */
     public synchronized CompletableFuture<Boolean> join(Span queue, long createRevision) {
         NavigableMap<Long, CompletableFuture<Boolean>> waiters =

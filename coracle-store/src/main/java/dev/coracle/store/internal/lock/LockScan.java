@@ -91,7 +91,10 @@ final class LockScan {
         return spans.get(index).isUnbounded() ? end(null) : scan(index + 1);
     }
 
-    /** Processes one key. Returns false if the key belongs to a new lock that does not fit on the page. */
+    /**
+     * Processes one scanned key, and records its lock if it belongs to one. Returns false if that lock cannot be
+     * recorded because the scan has reached its limit on results.
+     */
     private boolean maybeTake(KeyValue entry) {
         LockKeyRange queue = LockKeyRange.of(entry);
         if (queue != null && names.test(queue.name())) {

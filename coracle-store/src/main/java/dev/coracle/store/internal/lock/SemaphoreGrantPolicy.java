@@ -200,8 +200,8 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
         private final LockQueueEntry claim;
 
         /**
-         * The base transaction for this waiter's requests. Its condition is that the waiter's key still exists, so it
-         * is safe to run twice or after the waiter has given up.
+         * The template for this waiter's transactions. Its condition is that the waiter's key still exists. A
+         * transaction built from it is therefore harmless if it runs twice, or after the waiter has given up.
          */
         private final Op.Txn whileWaiting;
 

@@ -35,7 +35,10 @@ final class LocalQueryRouter {
 
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A linearizable read that tests whether the member keeps up, with the term and time at which it started. */
+    /**
+     * A linearizable read that is made only to test whether the local member is lagging. Also holds the term and the
+     * time at which the read started.
+     */
     private record Probe(CompletableFuture<?> read, long term, long sentNanos) {}
 
     private final Raft<Request, StoreResponse, ?> raft;
@@ -52,8 +55,8 @@ final class LocalQueryRouter {
     private volatile boolean behind;
 
     /**
-     * Whether another check for lag is needed, because a local read has timed out or {@link #isBehind} was called since
-     * the last check started.
+     * Whether the member should be checked for lag again. Set when a local read times out or {@link #isBehind} is
+     * called, and cleared when the next check starts.
      */
     private volatile boolean doubted;
 
@@ -176,7 +179,8 @@ final class LocalQueryRouter {
             polls.clear();
             behind = now;
         }
-        // Fail the waiting polls as retryable, so that they are sent again, this time to the leader.
+        // Fail the long polls that wait on the local state with a retryable error. Their callers then send them again,
+        // and they are routed to the leader.
         open.forEach(answer -> answer.completeExceptionally(StoreRefusalPhrase.STARTING.exception()));
         if (now) {
             LOG.warn("this process's member does not keep up, so its locks, watches and reads use the leader");

@@ -11,11 +11,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How full the store is, relative to its size limit and to the members' heaps, and the resulting warnings for
- * operators.
+ * Describes how full the store is, relative to its size limit and to the members' heaps. Also produces the
+ * corresponding warnings for operators.
  *
- * @param tightest the budget of the heap with the least free space, or null if no heap is known
- * @param limitRefused whether a command was refused at the size limit, and the store's size has not changed since
+ * @param tightest the heap budget of the member with the least free heap, or null if no member's heap is known
+ * @param limitRefused whether a command was refused because of the size limit, and the store's size has not changed
+ *     since
  */
 record StoreCapacityUsage(StoreState state, @Nullable HeapBudget tightest, boolean limitRefused) {
     /** The fraction of a limit at which the store counts as nearly full. The alert rules use the same threshold. */

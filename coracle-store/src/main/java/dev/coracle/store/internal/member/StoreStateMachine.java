@@ -46,7 +46,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
      */
     private volatile boolean limitRefused;
 
-    /** The ID of this member's cluster. Like {@link #questions}, it is set once, when the member has started. */
+    /** The ID of this member's cluster. This field and {@link #questions} are set once, when the member has started. */
     private volatile long clusterId;
 
     private volatile @Nullable StoreQueryHandler questions;

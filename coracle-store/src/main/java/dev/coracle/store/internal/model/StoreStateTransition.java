@@ -41,7 +41,10 @@ public final class StoreStateTransition {
         return reply;
     }
 
-    /** Returns the events of the new revisions, including those that have already been compacted. */
+    /**
+     * Returns the events of the revisions that the command has created. Events are included even if their revision has
+     * already been compacted out of the history.
+     */
     public List<Event> events() {
         return events;
     }

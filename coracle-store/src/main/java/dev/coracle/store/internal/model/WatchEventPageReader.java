@@ -15,8 +15,8 @@ public final class WatchEventPageReader {
     private WatchEventPageReader() {}
 
     /**
-     * Returns the next page of events in a key range. The cursor never moves backward, even on a member that has not
-     * reached it yet.
+     * Returns the next page of events in a key range, starting at the cursor {@code from}. The cursor in the result is
+     * never before {@code from}, even if this member's state has not reached that position yet.
      *
      * @param withPrevious whether each event includes the key's previous entry
      * @throws StoreException if the cursor's revision is compacted, or the cursor belongs to another cluster

@@ -175,7 +175,8 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         MemberState state = state(host);
         SimProcess process = processes.process(host);
         if (own instanceof ActiveStateMachine) {
-            // Synchronize the wall clocks, because timers fire according to the clock of the current leader.
+            // Synchronize this host's wall clock with the others. This state machine can use timers, which fire by the
+            // wall clock of whichever member is the leader.
             state.host.synchronizeCalendar();
         }
         StateMachineChecker<C, R>.CheckedMachine machine =
@@ -225,8 +226,8 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     }
 
     /**
-     * Checks that a member stopped for a legitimate reason. Returns true if the member must be configured to skip a
-     * failing command.
+     * Reports a violation unless the member on a host has stopped for a legitimate reason. Returns true if a failing
+     * command stopped the member, which must then be configured to skip that command.
      */
     boolean checkStop(int host, StopReason reason) {
         String address = processes.address(host);
@@ -247,7 +248,10 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return skippable;
     }
 
-    /** Makes an API call in the process on a host, and checks that it ends within the usual timeout. */
+    /**
+     * Makes an API call in the process on a host, and checks that the call's future completes within
+     * {@code Timing.REQUEST_TIMEOUT}.
+     */
     public <T extends @Nullable Object> CompletableFuture<T> call(
             int host, String name, Supplier<CompletableFuture<T>> call) {
         return calls.make(processes.process(host), name, Timing.REQUEST_TIMEOUT, call);

@@ -86,9 +86,9 @@ public final class StoreProcesses {
     }
 
     /**
-     * Kills the client processes that have never received an answer from the cluster. Such a client has not learned the
-     * cluster's id. If a different cluster took over a member's address, the client would use the wrong cluster without
-     * noticing.
+     * Kills the client processes that have never received a response from the cluster. Such a client does not know the
+     * cluster's ID yet. If it stayed alive and a different cluster took over a member's address, it would use the wrong
+     * cluster without noticing.
      */
     public void killUnanswered() {
         connected().stream().filter(process -> !process.wasAnswered()).forEach(this::kill);

@@ -16,7 +16,7 @@ public record Layout(int shards) {
 
     private static final Recipient<Order> SET = new Recipient<>(SHARDS, SHARDS, Order.CODEC, order -> 0, -1);
 
-    /** Returns the number of groups. The first {@link #active} groups use effects. */
+    /** Returns the number of groups. Only the first {@link #active} of them produce events, messages or timers. */
     public int groups() {
         return shards + 1;
     }

@@ -156,7 +156,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
     }
 
     private PlacementStatus placement() {
-        // Retry, because newly started hosts briefly report no groups.
+        // Retry until the placement lists some groups, because a host that has just started briefly reports none.
         return waiting.insist(
                 "placement",
                 () -> Optional.of(waiting.get(fleet.client().placement()))

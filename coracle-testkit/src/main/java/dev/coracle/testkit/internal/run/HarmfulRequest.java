@@ -56,7 +56,10 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
     interface Senders<C, R extends @Nullable Object> {
         RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries);
 
-        /** Returns a client for a query that does not crash any process. The client may run in a member's process. */
+        /**
+         * Returns a client that may run inside a member's process. Use it only for a query that crashes no process,
+         * because the crash could end the client too.
+         */
         default RaftClient<Numbered<C>, Numbered<R>> anyClient() {
             return openClient(true);
         }
@@ -137,7 +140,7 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             }));
             pin();
             if (random.nextBoolean()) {
-                // Simulate an operator who tries again, with a second request for a backup or a verification.
+                // Send a second backup or verification request, as an operator might after the first one has failed.
                 pin();
             }
         }

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 
 /**
  * Permanently hangs or fills a follower's disk, and checks that the follower's process can still use the store
- * ({@link Invariant#STALLED_MEMBER_BLOCKS_NOBODY}). The process must acquire a lock that it waits for, receive watch
- * events, and learn that its lock was forcibly released. Its lease renewals succeed throughout.
+ * ({@link Invariant#STALLED_MEMBER_BLOCKS_NOBODY}). The process keeps renewing its lease throughout. It must still
+ * acquire a lock that it is waiting for, receive watch events, and notice when one of its locks is forcibly released.
  */
 final class StallTrial {
     private static final Duration TTL = Duration.ofSeconds(2);

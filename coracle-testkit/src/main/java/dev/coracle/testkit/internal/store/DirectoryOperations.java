@@ -106,7 +106,10 @@ final class DirectoryOperations {
         }
     }
 
-    /** Creates a lock the way an etcd client does, forcibly releases it, and revokes its lease. */
+    /**
+     * Tests the forced release of a lock that an etcd client holds. Writes the lock's key as such a client would,
+     * forcibly releases the lock, and then revokes the key's lease.
+     */
     private void freeForeign(User user, String name) throws InterruptedException {
         long lease = user.join("Keys.grant/1", user.keys().grant(rules.ttl())).id();
         Op.Put put = Op.put(name + "/" + Long.toHexString(lease), "").withLease(lease);

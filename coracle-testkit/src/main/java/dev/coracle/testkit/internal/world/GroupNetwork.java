@@ -100,8 +100,8 @@ final class GroupNetwork implements Network {
     }
 
     /**
-     * Delivers a transport event about a peer to the node. The callback receives the ID of this group's member at that
-     * peer.
+     * Delivers a transport event about a peer process to this group's node. The callback is given the ID of this
+     * group's member in that process.
      */
     void tellOf(long peer, ObjLongConsumer<Transport.Inbound> news) {
         Long member = isRoot ? Long.valueOf(peer) : contacts.get(peer);
@@ -112,8 +112,8 @@ final class GroupNetwork implements Network {
 
     void offer(List<Message> messages) {
         messages.forEach(message -> contacts.put(endpoint.peerOf(message.from()), message.from()));
-        // A host drops messages if the queue is full, because waiting would block the other groups that share the
-        // connection.
+        // If the node's queue is full, a standalone member retries, but a multi-group host drops the messages. On a
+        // host, waiting would block the other groups that share the connection.
         offer(messages, isHosted ? 0 : MAX_OFFERS);
     }
 
@@ -197,7 +197,8 @@ final class GroupNetwork implements Network {
             endpoint.close();
         } else {
             closed = true;
-            // Abort incoming snapshot transfers, because the group's directory may be reused immediately.
+            // Abort incoming snapshot transfers, because they write to the group's directory, which a new replica may
+            // start using immediately.
             List.copyOf(incoming).forEach(transfer -> transfer.end(true));
         }
     }

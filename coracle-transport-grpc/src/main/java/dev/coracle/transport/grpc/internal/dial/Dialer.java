@@ -144,14 +144,17 @@ public final class Dialer {
         return fresh;
     }
 
-    /** Removes a failed channel from the cache. Its running calls may finish. */
+    /** Removes a failed channel from the cache. Calls that are already running on the channel are allowed to finish. */
     public synchronized void discard(String address, ManagedChannel channel) {
         if (byAddress.remove(address, channel)) {
             retire(channel);
         }
     }
 
-    /** Routes calls for an address to {@code actual}; null restores normal name resolution. */
+    /**
+     * Makes new connections to {@code address} use the IP address {@code actual} instead of resolving the host name.
+     * Pass null to resolve the host name again.
+     */
     public void redirect(String address, @Nullable InetAddress actual) {
         synchronized (this) {
             if (actual == null) {
@@ -163,7 +166,10 @@ public final class Dialer {
         forget(address);
     }
 
-    /** Makes the next request to an address resolve it again and connect anew. Running calls may finish. */
+    /**
+     * Drops the cached connections to a {@code host:port} address, so that the next request resolves the host name
+     * again and reconnects. Calls that are already running are allowed to finish.
+     */
     public void forget(String address) {
         synchronized (this) {
             ManagedChannel stale = byAddress.remove(address);
@@ -182,7 +188,7 @@ public final class Dialer {
         onForget = listener;
     }
 
-    /** Finds the IP addresses that a new connection to an address would try. */
+    /** Returns the IP addresses that a new connection to the given {@code host:port} address would try. */
     synchronized CompletableFuture<List<InetAddress>> resolve(String address) {
         return HostLookups.SYSTEM.find(redirected.getOrDefault(
                 address, HostPort.parse(address, "address").host()));

@@ -43,7 +43,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The preface of a message stream: the protocol's name and the number of the service. */
     public static final byte[] PREFACE = "Coracle\1".getBytes(StandardCharsets.US_ASCII);
 
-    /** The preface of a stream of requests. */
+    /** The first bytes that a client sends on a connection that carries RPC requests. */
     public static final byte[] CALLS = "Coracle\2".getBytes(StandardCharsets.US_ASCII);
 
     /** The preface of a snapshot transfer. */
@@ -101,7 +101,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
             return false;
         }
 
-        /** The connection is writable again. */
+        /** Called when the connection can accept more outgoing frames again. */
         void onReady();
 
         /** No more frames will arrive. The receiver must close the connection if it is still open. */
@@ -199,7 +199,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         recycled.set(bytes);
     }
 
-    /** Runs a task on the event loop. If the loop has terminated, so has the connection, and this returns false. */
+    /**
+     * Runs a task on the channel's event loop. Returns false if the loop has terminated, in which case the connection
+     * has ended too.
+     */
     private static boolean onEventLoop(SharedSocket channel, Runnable task) {
         try {
             channel.eventLoop().execute(task);
@@ -255,7 +258,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Stops delivering frames, but keeps reading to notice when the peer closes. */
+    /**
+     * Drops the undelivered frames and delivers no further ones. The socket is still read, but only to detect when the
+     * peer closes the connection.
+     */
     private void discard() {
         if (closeReason == null) {
             closeReason = "the call has ended";
@@ -295,8 +301,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      * {@code payload}.
      */
     private boolean write(int size, Consumer<ByteBuffer> content, Payload payload) {
-        // Write a large frame on a helper thread if needed. Large frames use Netty's pooled memory, which would leave
-        // thread-local caches on the application's thread.
+        // Large frames use Netty's pooled memory, which creates thread-local caches. To keep those caches off
+        // application threads, CallerThreads moves the write to a helper thread if necessary.
         return size > MAX_REUSED_BYTES
                 ? CallerThreads.call(() -> writeOrQueue(size, content, payload))
                 : writeOrQueue(size, content, payload);
@@ -403,7 +409,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         try {
             while (in.isReadable() && !endReceived && closeReason == null) {
                 read(in);
-                // Deliver immediately, so that the next frame can reuse the buffer.
+                // Deliver each complete frame before reading the next one, so that the receive buffer can be reused.
                 deliver();
             }
         } finally {
@@ -456,7 +462,10 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         return ByteBuffer.wrap(header, 1, HEADER_BYTES - 1).getInt();
     }
 
-    /** Delivers the requested frames, and pauses reading while others remain undelivered. */
+    /**
+     * Passes received frames to the receiver for as long as it has requested more. Reading from the socket is paused
+     * while any frames remain undelivered.
+     */
     private void deliver() {
         if (delivering) {
             // The receiver has called back into this method. Return, because the loop in the outer call will deliver

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcSettings extends TransportSettings {
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 100L << 20;
     public static final int DEFAULT_MAX_CALLS = 10_000;
-    /** The group ID that a multi-group host sends in its handshakes. Single-group members of all versions refuse it. */
+    /**
+     * The special group ID that a multi-group host sends in its handshakes. A single-group member of any version
+     * refuses a handshake with this ID.
+     */
     public static final long ALL_GROUPS = -1;
 
     private static final long HOST_ID_MASK = 0xffff_ffffL;
@@ -88,8 +91,8 @@ public final class GrpcSettings extends TransportSettings {
     }
 
     /**
-     * Returns the ID of the node that runs a member. Among hosts this is the lower 32 bits of the member ID; otherwise
-     * it is the member ID itself.
+     * Returns the ID of the node that runs the given member. In a cluster of multi-group hosts, that is the host ID,
+     * which is the lower 32 bits of the member ID. Otherwise it is the member ID itself.
      */
     public long nodeOf(long member) {
         return host ? member & HOST_ID_MASK : member;

@@ -15,8 +15,8 @@ public final class LocalGroup {
     public static final long ROOT = 0;
 
     /**
-     * The ID that identifies this group in messages between hosts. In calls to the group's own node and snapshot store,
-     * the transport passes {@link GrpcSettings#group} instead of this ID.
+     * The ID that identifies this group in messages between hosts. It is used only on the wire: the group's own node
+     * and snapshot store know the group as {@link GrpcSettings#group}.
      */
     public final long id;
 
@@ -45,7 +45,7 @@ public final class LocalGroup {
         requests = config.host ? new RequestShare() : null;
     }
 
-    /** Names another member of this group in a log line or an error text. */
+    /** Returns the name to use for another member of this group in log and error messages. */
     public String nameOf(long peer) {
         return id == ROOT ? Logs.node(peer) : Logs.node(peer) + " of group " + Long.toUnsignedString(id);
     }

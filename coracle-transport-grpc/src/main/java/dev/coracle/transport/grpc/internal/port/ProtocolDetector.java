@@ -125,7 +125,10 @@ public final class ProtocolDetector {
         });
     }
 
-    /** Gives a socket to gRPC, as if it had just been accepted. */
+    /**
+     * Passes a socket to the gRPC server as a newly accepted connection. The bytes in {@code consumed}, which were read
+     * to detect the protocol, are replayed to gRPC.
+     */
     private void handOverToGrpc(NioServerSocketChannel server, AcceptedSocket socket, ByteBuf consumed) {
         try {
             server.eventLoop().execute(() -> {

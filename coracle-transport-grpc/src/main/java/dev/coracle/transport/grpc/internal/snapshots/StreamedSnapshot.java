@@ -217,7 +217,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
     }
 
-    /** Whether another connection might succeed. */
+    /** Returns whether a transfer that ended with the given status might succeed on a new connection. */
     private static boolean isRetryable(Status status) {
         return switch (status.getCode()) {
             case UNAVAILABLE, CANCELLED, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED -> true;
@@ -233,7 +233,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private final SnapshotReader source;
         private final String target;
 
-        /** The dedicated gRPC channel; null for a frame connection. */
+        /**
+         * The gRPC channel that was opened only for this attempt, or null if the attempt uses a {@code FrameConnection}
+         * instead of gRPC.
+         */
         private final @Nullable ManagedChannel channel;
 
         private final ClientCall<Payload, byte[]> call;
@@ -316,8 +319,9 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         }
 
         /**
-         * Reads the next chunk of the part of the snapshot that the receiver already has, in order to compute that
-         * part's checksum. If the final checksum differs from the receiver's, the transfer restarts from the beginning.
+         * Performs one step of verifying the snapshot data that the receiver already has. Each call reads one more
+         * chunk of that data from the local snapshot, to compute its checksum. If the final checksum differs from the
+         * receiver's, the transfer restarts from the beginning.
          */
         private void checkNext(SnapshotReply held) throws IOException {
             if (source.position() < held.heldBytes()) {

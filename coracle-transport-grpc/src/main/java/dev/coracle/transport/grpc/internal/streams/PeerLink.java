@@ -102,7 +102,7 @@ public abstract class PeerLink {
     /** Sends queued messages for as long as the connection accepts them. */
     protected abstract void pump();
 
-    /** Ends the stream after the messages already sent. */
+    /** Closes the outgoing stream gracefully, so that the messages that were already sent are still delivered. */
     protected abstract void finish();
 
     /**
@@ -141,7 +141,7 @@ public abstract class PeerLink {
         });
     }
 
-    /** Releases the queue's state for a closed group; see {@link SendQueue#forget}. */
+    /** Discards the send queue's state for a group that has been closed; see {@link SendQueue#forget}. */
     public final void forget(LocalGroup group) {
         queue.forget(group);
     }
@@ -205,7 +205,7 @@ public abstract class PeerLink {
         scheduleRetry();
     }
 
-    /** Drops the queue and schedules the next attempt. */
+    /** Discards the queued messages, reports the peer as unreachable, and schedules the next connection attempt. */
     final void scheduleRetry() {
         loggedConnected = false;
         queue.clear();
@@ -238,7 +238,7 @@ public abstract class PeerLink {
         }
     }
 
-    /** Records that the peer has replied. */
+    /** Records that the peer has accepted the connection. Logs this unless the peer was already logged as connected. */
     protected final void markConnected() {
         if (!loggedConnected) {
             loggedConnected = true;
@@ -247,7 +247,10 @@ public abstract class PeerLink {
         }
     }
 
-    /** Records that the connection is stable: resets the backoff, and lets the next failure be logged. */
+    /**
+     * Records that the connection has proven stable. This resets the reconnect backoff. It also forgets which failure
+     * reasons have been logged, so that they are logged again if they recur.
+     */
     protected final void markHealthy() {
         backoff.reset();
         loggedReasons.clear();

@@ -135,8 +135,8 @@ public final class StreamLink extends PeerLink {
         begin(new Attempt(target, channel, call, remote, guess));
         InetAddress own = identity.listenAddress.getAddress();
         if (!own.isAnyLocalAddress()) {
-            // Send the listening IP address explicitly, because on a machine with several addresses the connection's
-            // source address may differ from it.
+            // Tell the peer which IP address this node listens on. The peer cannot infer it from the connection,
+            // because a machine with several IP addresses may connect from a different one.
             call.sendLocation(own);
         }
     }
@@ -271,8 +271,8 @@ public final class StreamLink extends PeerLink {
     }
 
     /**
-     * Rewrites the message of a refusal that a multi-group host got from a single-group member of an older release.
-     * Such a member does not know that hosts exist, and misleadingly reports a wrong group ID.
+     * Replaces a misleading refusal message. A single-group member of an older release does not know about multi-group
+     * hosts, and refuses one with a message about a wrong group ID. Any other verdict is returned unchanged.
      */
     private Verdict explained(Verdict verdict) {
         return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
@@ -304,7 +304,8 @@ public final class StreamLink extends PeerLink {
             markHealthy();
             redialsAtOnce = true;
             attempt.call.request(1);
-            // Run pump() even on an idle link, so that it notices a change of the trusted certificate authorities.
+            // Call pump() even if there is nothing to send, because it also replaces the connection if the trusted
+            // certificate authorities have changed.
             pump();
         } else {
             onRefused(attempt, reply.verdict());
@@ -342,7 +343,8 @@ public final class StreamLink extends PeerLink {
 
     private void onSilenceTimeout(Attempt attempt) {
         if (attempt == current) {
-            // The connection may be dead, so the next attempt uses a new one.
+            // The peer has been silent for too long, so the gRPC channel may be dead. Discard it, so that the next
+            // attempt opens a new one.
             dialer.discard(attempt.target, attempt.channel);
             abandon(attempt, "no keepalive for " + config.silenceTimeout.toMillis() + " ms");
         }
@@ -355,8 +357,9 @@ public final class StreamLink extends PeerLink {
         if (attempt == current) {
             current = null;
             attempt.end();
-            // A connect timeout is also a ConnectException. Reporting it as a refused connection is harmless, because
-            // the node treats the report only as a hint.
+            // Report a refused connection, which suggests that the peer has crashed. A connect timeout is also a
+            // ConnectException and gets reported too. That is harmless, because the node treats the report only as a
+            // hint.
             if (wasAccepted && status.getCause() instanceof ConnectException) {
                 wasAccepted = false;
                 queue.reportRefusedConnection();

@@ -7,9 +7,9 @@ import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Delays closing a connection so that a refused caller can read the TLS alert. Under TLS 1.3 the caller is already
- * sending by then, so closing immediately would reset the connection, and the caller would see only a broken pipe. This
- * handler sits between the socket and the TLS handler.
+ * Delays closing a connection whose TLS handshake was refused, so that the caller can read the TLS alert. Under TLS
+ * 1.3, the caller is already sending data when the refusal happens. Closing immediately would then reset the
+ * connection, and the caller would see only a broken pipe. This handler sits between the socket and the TLS handler.
  */
 final class LingeringClose extends ChannelDuplexHandler {
     private static final long SECONDS = 2;
