@@ -209,8 +209,9 @@ public final class RaftHostBuilder {
     }
 
     /**
-     * Allows a host that bootstrapped its own cluster to start, although another cluster with the same name lists a
-     * host at the same address. The argument is the ID of that other cluster. See {@link RaftBuilder#ignoreCluster}.
+     * Tells this host to ignore the cluster with the given ID. Normally, a host that bootstrapped its own cluster
+     * refuses to start if another cluster with the same name lists a host at this host's address. See
+     * {@link RaftBuilder#ignoreCluster}.
      */
     public RaftHostBuilder ignoreCluster(String clusterId) {
         root.ignoreCluster(clusterId);

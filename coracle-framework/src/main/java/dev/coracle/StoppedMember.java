@@ -102,7 +102,10 @@ public final class StoppedMember implements AutoCloseable {
         forEachEntry(members::apply);
     }
 
-    /** Returns a snapshot store whose streams include the checkpoint files of a disk state machine. */
+    /**
+     * Wraps a snapshot store so that, for a disk-based state machine, the data stream of each snapshot also contains
+     * the files of the snapshot's checkpoint.
+     */
     private static SnapshotStore streams(World world, FileSnapshotStore snapshots) {
         return CheckpointSnapshotStore.forStreams(new CheckpointDirectories(world.disk(), snapshots));
     }
@@ -262,8 +265,8 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     /**
-     * Writes the backup's snapshot and log entries to storage, and returns the minimum version that a member needs to
-     * run the restored data.
+     * Writes a backup's snapshot and log entries to storage. Returns the minimum version that a member must have in
+     * order to start from the restored data.
      */
     private static CompatibilityVersion fill(
             LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, BackupDigestRangeFinder agreed)

@@ -20,14 +20,14 @@ public final class Counter implements QueryableStateMachine<byte[], @Nullable Vo
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
+    @SuppressWarnings("NullAway") // NullAway misses that the result type is nullable.
     public @Nullable Void apply(byte[] command) {
         count++;
         return null;
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
+    @SuppressWarnings("NullAway") // NullAway misses that the result type is nullable.
     public @Nullable Void query(byte[] query) {
         return null;
     }

@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true)
 final class WalBenchCommand implements Callable<Integer> {
-    /** The sizes of records that are replayed. */
+    /** The size in bytes of a small record in the log replay benchmark. */
     static final int SMALL_RECORD = 128;
 
     static final int LARGE_RECORD = 16 << 10;

@@ -103,8 +103,8 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     }
 
     /**
-     * Describes where the lookup returned by {@link #more} finds an option, such as a file name and a key. The text
-     * appears in error messages.
+     * Returns a description of where an option's fallback value is stored, for use in error messages. An example is a
+     * file name and a key. Fallback values are those that the lookup returned by {@link #more} supplies.
      */
     protected String placeOf(String option) {
         return "the setting for " + option;
@@ -185,8 +185,8 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         }
 
         /**
-         * Adds the options that are still unset and for which {@code source} has a value. Returns a description of
-         * where each added option came from, by option name.
+         * Fills in the options that are still unset with values from {@code source}. Returns a map from the name of
+         * each option that was filled in to a description of where its value came from.
          */
         Map<String, String> complete(UnaryOperator<@Nullable String> source, UnaryOperator<String> place) {
             List<OptionSpec> open = command.options().stream()
@@ -213,7 +213,10 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             return added;
         }
 
-        /** Returns whether the option, or one that is mutually exclusive with it, is already set. */
+        /**
+         * Returns whether the given option must not be filled in, because either that option or a mutually exclusive
+         * option is already set.
+         */
         private boolean isExcluded(OptionSpec option, List<ArgGroupSpec> groups) {
             if (isGiven(option)) {
                 return true;

@@ -48,8 +48,9 @@ public final class LogModel {
     }
 
     /**
-     * Records that a sync has completed. A sync may skip a hard state that only advances the commit index, unless that
-     * commits a snapshot.
+     * Records that a sync has completed. The log store may skip the sync if the only unsynced change is a higher commit
+     * index, so this model does not count such a change as durable. The exception is a commit index that commits a
+     * snapshot.
      */
     public void sync() {
         HardState before = state(synced);
@@ -65,7 +66,10 @@ public final class LogModel {
         }
     }
 
-    /** Records that a snapshot's file was lost, so that its record is treated as never appended. */
+    /**
+     * Records that a snapshot's file was lost. The model then behaves as if the log record for that snapshot had never
+     * been appended.
+     */
     public void forgetSnapshot(SnapshotMetadata metadata) {
         int before = appended.size();
         appended.removeIf(record -> record.snapshot().filter(metadata::equals).isPresent());
@@ -141,8 +145,8 @@ public final class LogModel {
         long commit = state(count).commit();
         NavigableMap<Long, Entry> entries = new TreeMap<>();
         start.entries().forEach(entry -> entries.put(entry.index(), entry));
-        // A snapshot replaces the log only if it ends up committed. Otherwise it is dropped, along with the entries
-        // that follow it.
+        // A snapshot replaces the log only if the final commit index covers the snapshot. An uncommitted snapshot is
+        // dropped, along with the entries that follow it.
         long lost = 0;
         for (Appended record : appended.subList(0, count)) {
             if (record.entry().isPresent()) {

@@ -153,8 +153,9 @@ final class RaftLog {
     }
 
     /**
-     * Checks that the leader's entries match this log's committed entries (§5.4.3). etcd omits this check, and so can
-     * acknowledge entries that a leader with a damaged log has lost.
+     * Checks that the entries sent by the leader do not conflict with this log's committed entries (§5.4.3). A conflict
+     * means that the leader's log is damaged and has lost committed entries. etcd omits this check, so an etcd follower
+     * would acknowledge the append.
      */
     void checkCommitted(long prevTerm, long prevIndex, List<Entry> entries) {
         checkCommitted(prevTerm, prevIndex);
@@ -360,9 +361,9 @@ final class RaftLog {
     }
 
     /**
-     * Checks whether any unapplied entry in [low, high) is a configuration change. Entries that were stored before
-     * startup are read from storage once, in pages, so that memory use stays bounded. Newer entries need not be read,
-     * because they were examined when they were appended.
+     * Checks whether any unapplied entry with an index in [low, high) is a configuration change. Entries that were
+     * appended since startup have already been examined. Older entries are read from storage the first time that they
+     * are needed, a page at a time to limit memory use.
      */
     boolean anyConfChange(long low, long high) {
         long next = Math.max(confChanges.unreadFrom(), Math.max(applied + 1, firstIndex()));

@@ -8,7 +8,7 @@ public interface RaftObserver {
     /** An observer that ignores all events. */
     RaftObserver NONE = new RaftObserver() {};
 
-    /** Called when the server has taken a role in the given term. */
+    /** Called when the server enters a role, such as follower, candidate or leader, in the given term. */
     default void onRole(RoleName role, long term) {}
 
     /** Called when the known leader has changed. {@code leader} is {@link RawNode#NONE} if no leader is known. */

@@ -60,7 +60,10 @@ final class Replicator {
         }
     }
 
-    /** Sends a member the current commit index, if it has not been sent and the member can use it. */
+    /**
+     * Sends the current commit index to a member, unless the member's commit index could not advance beyond what it was
+     * already sent.
+     */
     void bumpCommit(long to, Progress progress) {
         if (to != server.id && progress.canBumpCommit(raftLog.committed())) {
             maybeSendAppend(to, progress, true);
@@ -241,9 +244,9 @@ final class Replicator {
 
     /** Handles a follower's request for a snapshot. The follower accepts no entries until it receives one. */
     private boolean onSnapshotRequest(Message.AppendReply message, Progress progress) {
-        // A snapshot request identifies the follower's last durable entry. If that entry matches the leader's log,
-        // count the request as an acknowledgment. The acknowledgment may be needed to commit the entry, which the
-        // snapshot must cover.
+        // The snapshot request also names the follower's last durable entry. If the leader's log has that entry, treat
+        // the request as an acknowledgment of it. The requested snapshot must include the entry, so the entry must be
+        // committed first, which may need this follower's acknowledgment.
         boolean moved = message.logTerm() > 0
                 && raftLog.matches(message.logTerm(), message.rejectHint())
                 && progress.maybeUpdate(message.rejectHint());

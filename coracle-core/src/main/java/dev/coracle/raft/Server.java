@@ -266,7 +266,8 @@ final class Server {
                 }
             }
             case PRE_VOTE -> {
-                // Reject explicitly, or a cluster that is enabling pre-vote in a rolling restart could deadlock.
+                // Reject a pre-vote request with an old term instead of ignoring it, so that the sender learns the
+                // current term. Without this, elections could deadlock while a rolling restart is enabling pre-vote.
                 logRejectedVote((Message.VoteRequest) message);
                 send(Message.VoteResponse.of(true, id, message.from(), term, true));
             }
@@ -462,7 +463,8 @@ final class Server {
 
     private void take(Role newRole) {
         role = newRole;
-        // Only a leader may apply entries that it has not persisted, because only it knows that a quorum has them.
+        // Only a leader may apply committed entries before it has persisted them locally. Only the leader knows that a
+        // quorum has stored them.
         raftLog.setMaxUnpersistedApply(newRole instanceof Leader ? tuning.maxUnpersistedApply : 0);
         config.observer.onRole(newRole.name(), term);
     }
@@ -598,8 +600,9 @@ final class Server {
     }
 
     /**
-     * Replaces the log with a leader's snapshot, unless the log already contains everything in the snapshot. If this
-     * server requested the snapshot, it replaces the log even in that case, provided that it covers the whole log.
+     * Replaces the log with a snapshot from the leader. Normally the log is kept if it already contains everything in
+     * the snapshot. However, a snapshot that this server requested always replaces the log, provided that the snapshot
+     * reaches at least the log's last index.
      *
      * @param requested the minimum index of the snapshot that this server requested, or 0 if it requested none
      * @return true if the log was replaced

@@ -52,7 +52,8 @@ final class Clients {
     @FunctionalInterface
     interface Route {
         /**
-         * Writes {@code value}, or reads the key if {@code value} is null. An implementation may ignore {@code member}.
+         * Writes {@code value} to a key, or reads the key if {@code value} is null. The request normally goes to
+         * {@code member}, but an implementation may choose another member.
          */
         Web.Answer send(Member member, long key, @Nullable String value) throws InterruptedException;
     }
@@ -71,8 +72,8 @@ final class Clients {
     /**
      * Starts the client threads.
      *
-     * @param outside creates, for a given timeout, an alternative to the members' web API that two out of three clients
-     *     use; null if all clients use the web API
+     * @param outside creates a route that bypasses the members' web API, given a request timeout. Two out of three
+     *     clients use such a route. If this argument is null, all clients use the web API
      */
     void start(long seed, @Nullable Function<Duration, Route> outside) {
         SplittableRandom random = new SplittableRandom(seed);

@@ -71,7 +71,7 @@ final class Lab {
         return lab;
     }
 
-    /** Returns the availability of each fault on this machine. */
+    /** Returns, for each kind of fault, whether it can be injected on this machine, and how or why not. */
     Map<Fault, Means> means() {
         return means;
     }

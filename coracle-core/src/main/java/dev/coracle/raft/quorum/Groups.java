@@ -3,6 +3,9 @@ package dev.coracle.raft.quorum;
 /** Maps each voter to its commit group, such as a data center. */
 @FunctionalInterface
 public interface Groups {
-    /** Returns the commit group of the given voter, or 0 if it has none. */
+    /**
+     * Returns the ID of the commit group, such as a data center, to which a voter belongs. Returns 0 if the voter
+     * belongs to none.
+     */
     long group(long id);
 }

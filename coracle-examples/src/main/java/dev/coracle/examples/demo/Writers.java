@@ -85,7 +85,7 @@ final class Writers implements AutoCloseable {
     }
 
     /**
-     * Waits until every write is acknowledged; false if that has not happened within {@code seconds}.
+     * Waits up to the given number of seconds until every write is acknowledged. Returns false on timeout.
      *
      * @throws DemoFailedException if a writer failed
      */

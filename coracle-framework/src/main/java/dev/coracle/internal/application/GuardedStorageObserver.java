@@ -40,8 +40,8 @@ public final class GuardedStorageObserver implements StorageObserver {
     }
 
     /**
-     * Returns a variant of this observer for a hosted replica, which also reports applied entries under the group's
-     * name.
+     * Returns a copy of this observer for a replica of the named group on a multi-group host. The copy additionally
+     * reports applied entries together with the group's name.
      */
     public GuardedStorageObserver forGroup(String name) {
         return new GuardedStorageObserver(target, logged, false, name);

@@ -51,7 +51,10 @@ public final class ReusableStateMachineWrapper<C, R extends @Nullable Object> im
         this.onDisk = machine instanceof DiskStateMachine || delegate instanceof DiskStateMachine;
     }
 
-    /** Acquires the state machine for this member before the applier starts. See {@link InitialStateMachineSnapshot#begin}. */
+    /**
+     * Reserves the state machine instance for this member, so that no other member can use it at the same time. Called
+     * before the applier thread starts. See {@link InitialStateMachineSnapshot#begin}.
+     */
     public void begin(boolean hasSnapshot) throws StartException {
         if (onDisk) {
             initial.beginAlone();
@@ -69,8 +72,8 @@ public final class ReusableStateMachineWrapper<C, R extends @Nullable Object> im
     }
 
     /**
-     * Marks the state machine as hung. Other members cannot use it until this member's threads have ended and the state
-     * machine has released its files.
+     * Marks the state machine instance as hung. No other member can use the instance until all threads that have called
+     * it have ended, and {@code filesReleased} has completed.
      */
     public void abandon(CompletableFuture<?> filesReleased) {
         // Copy the field so that the lambda does not capture this object, which references the state machine.
@@ -79,7 +82,7 @@ public final class ReusableStateMachineWrapper<C, R extends @Nullable Object> im
                 () -> !filesReleased.isDone() || List.copyOf(threads).stream().anyMatch(Thread::isAlive));
     }
 
-    /** Releases the state machine that {@link #begin} acquired. */
+    /** Ends the reservation that {@link #begin} made, so that another member can use the state machine instance. */
     public void end() {
         initial.end();
     }

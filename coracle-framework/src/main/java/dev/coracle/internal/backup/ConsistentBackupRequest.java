@@ -8,45 +8,54 @@ import java.util.stream.Stream;
 /**
  * A request for a host to perform one step of a {@link ConsistentBackup}.
  *
- * @param backup the backup's number, which the client chooses and uses in all steps
+ * @param backup a number that identifies the backup. The client chooses it, and uses it in all steps
  * @param group the group's name, or empty for steps that concern all groups
- * @param mark the step's argument: the barrier number for {@link Step#MARK}, the group's ID (0 for any) for
- *     {@link Step#OPEN}, the number of deleted groups for {@link Step#PROBE}, and otherwise 0
+ * @param mark the step's argument. For {@link Step#MARK}, it is the number of the backup barrier. For
+ *     {@link Step#OPEN}, it is the group's ID, or 0 for any. For {@link Step#PROBE}, it is the number of deleted
+ *     groups. For other steps, it is 0
  */
 public record ConsistentBackupRequest(Step step, long backup, String group, long mark) {
     /** The steps of a consistent backup. The names of the constants are part of the wire format. */
     public enum Step {
         /**
-         * Takes and opens a new snapshot of a group. The response has a flag that says whether the group has used
-         * effects, the group's current backup barrier number, and a {@link BackupHeader}. The response is empty if the
-         * replica is not running.
+         * Takes a new snapshot of a group, and opens it for download. The response says whether the group has ever used
+         * effects (events, messages or timers). It also contains the number of the group's current backup barrier (see
+         * {@code MARK}), and a {@link BackupHeader}. The response is empty if the host's replica is not running.
          */
         OPEN,
         /**
-         * Advances a group to a backup barrier, so that the group's backup ends just before that barrier. The response
-         * is the index of the last entry in the group's backup. If the barrier number is 0, this step only confirms
-         * that the group has never used effects.
+         * Makes a group advance to the backup barrier with the given number. A barrier is a numbered point in each
+         * group's log, and the group's backup ends just before it. The response is the index of the last log entry that
+         * belongs to the backup. If the number is 0, this step only confirms that the group has never used effects
+         * (events, messages or timers).
          */
         MARK,
-        /** Returns the next chunk of the snapshot. A short chunk is the last. */
+        /**
+         * Returns the next chunk of the snapshot's data. A chunk that is shorter than the full chunk size marks the end
+         * of the data.
+         */
         DATA,
         /**
          * Returns the group's next log entries, each prefixed by its length. After the last entry, the response is
          * empty, and the host releases the group's snapshot and log.
          */
         ENTRIES,
-        /** Keeps the backup from expiring. */
+        /**
+         * Tells the host that the backup is still in progress, so that the host does not abandon it after a timeout.
+         */
         RENEW,
         CLOSE,
         /**
-         * Asks the host to start or continue delaying catalogue changes; see {@link CatalogueChangeDelayer}. Release
-         * 4d560711 does not support this step or the ones declared after it.
+         * Asks the host to delay changes to the catalogue of groups during the backup, or to keep delaying them; see
+         * {@link CatalogueChangeDelayer}. Hosts of release 4d560711 support neither this step nor the constants that
+         * follow it.
          */
         HOLD,
         RESUME,
         /**
-         * Waits until a group has withdrawn its undelivered messages to deleted groups. The response says whether the
-         * group has used effects, and gives the group's current backup barrier number.
+         * Waits until a group has withdrawn all undelivered messages whose recipient groups were deleted. The response
+         * says whether the group has ever used effects (events, messages or timers). It also contains the number of the
+         * group's current backup barrier (see {@code MARK}).
          */
         PROBE,
         /** Returns the groups and shard sets with which the group exchanges messages. */

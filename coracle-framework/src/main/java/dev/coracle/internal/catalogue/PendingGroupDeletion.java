@@ -24,8 +24,9 @@ public record PendingGroupDeletion(CatalogueGroupRecord row, List<Long> awaited,
     }
 
     /**
-     * Returns how many of a configuration's voters are not leaving. Any later configuration also includes those voters,
-     * because only leaving replicas are removed.
+     * Returns how many of the given voters have a replica that is not scheduled for removal from the group. Only
+     * replicas that are scheduled for removal are ever removed, so every later configuration has at least this many
+     * voters.
      */
     public int staying(List<Long> configured) {
         return (int) row.staying().stream().filter(configured::contains).count();
@@ -45,9 +46,9 @@ public record PendingGroupDeletion(CatalogueGroupRecord row, List<Long> awaited,
     }
 
     /**
-     * Returns whether the deletion is complete, which means that the replicas that may still be running are too few to
-     * commit entries. The calculation allows for one more voter having been removed by a leader that has not learned of
-     * the deletion.
+     * Returns whether the deletion is complete. It is complete once too few replicas can still be running to form a
+     * majority. The majority is computed for one voter fewer than is known, because a leader that has not learned of
+     * the deletion may have removed one more voter.
      */
     boolean isComplete() {
         return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(row.firstMembers())) - 1) / 2;

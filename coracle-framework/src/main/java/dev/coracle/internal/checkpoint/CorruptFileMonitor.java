@@ -61,8 +61,8 @@ final class CorruptFileMonitor {
         if (suspects.lastingFault() == null) {
             member.log().error("this member leaves leadership to others: {}", text);
         }
-        // Publish the warning before asking the other members. If two members have corrupt files, at least one then
-        // sees the other's warning.
+        // Publish this member's warning before checking whether the other members form a healthy majority. If two
+        // members with corrupt files check at the same time, at least one of them then sees the other's warning.
         suspects.setLastingFault(text);
         if (found.cause() instanceof Checkpoint.DamagedException) {
             member.others().ifMajorityWithoutThis(() -> member.worker().execute(this::stopIfDamaged));

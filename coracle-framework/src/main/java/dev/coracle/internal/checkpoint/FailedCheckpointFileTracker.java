@@ -50,8 +50,8 @@ final class FailedCheckpointFileTracker {
     }
 
     /**
-     * Checks that all of a checkpoint's files exist with the right size, and verifies the checksums of the suspect
-     * files.
+     * Checks that all of a checkpoint's files exist and have the right size. Also verifies the checksum of each file
+     * that has failed an earlier read or check.
      */
     void check(Checkpoint checkpoint) throws IOException, Checkpoint.DamagedException {
         for (CheckpointFileList.File file : checkpoint.list().files()) {

@@ -22,9 +22,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A checkpoint that is being turned into a snapshot. The applier thread has the state machine create the checkpoint.
- * The snapshot writer then checksums and syncs the files that are not shared with the previous checkpoint, publishes
- * the directory, and writes the list of files.
+ * A snapshot of a disk-based state machine that is still being created. Such a snapshot consists of a checkpoint, which
+ * is a directory of files.
+ *
+ * <p>First, the state machine creates the checkpoint on the applier thread. Then the snapshot writer checksums and
+ * syncs each file that the previous checkpoint does not also contain. Finally, the writer publishes the directory, and
+ * writes the list of its files.
  */
 final class PendingSnapshotCheckpoint implements StateMachineSnapshotter.PinnedFiles {
     /**
@@ -47,8 +50,8 @@ final class PendingSnapshotCheckpoint implements StateMachineSnapshotter.PinnedF
     private long copiedBytes;
 
     /**
-     * The staging directory in which the state machine creates the checkpoint if its files are on a different volume
-     * than the checkpoints. Otherwise null.
+     * The temporary directory in which the state machine creates the checkpoint. It is needed only if the state
+     * machine's files and the checkpoints are on different volumes, and is null otherwise.
      */
     private @Nullable DirectoryTree stage;
 
@@ -119,8 +122,8 @@ final class PendingSnapshotCheckpoint implements StateMachineSnapshotter.PinnedF
             copies.add(name);
             copiedBytes += file.getValue().size();
             if (file.getValue().identity() == null) {
-                // The file system cannot tell whether this file is a hard link, so copy the file unless it never
-                // changes.
+                // The file system cannot tell whether this file is a hard link. To be safe, replace it with a copy,
+                // unless the state machine declares that the file never changes.
                 if (!neverChanges) {
                     tree.separate(name);
                 }
@@ -172,8 +175,8 @@ final class PendingSnapshotCheckpoint implements StateMachineSnapshotter.PinnedF
     }
 
     /**
-     * Returns the files that are shared with the previous checkpoint. Files are compared by identity, because a storage
-     * engine may reuse names.
+     * Returns the files that the new checkpoint shares with the previous checkpoint through hard links. Equal names are
+     * not enough, because a storage engine may reuse a name. The file system must report that both are the same file.
      */
     private Map<String, CheckpointFileList.File> unchangedFiles(Taken next) throws IOException {
         Map<String, CheckpointFileList.File> unchanged = new HashMap<>();
@@ -188,8 +191,9 @@ final class PendingSnapshotCheckpoint implements StateMachineSnapshotter.PinnedF
                     if (shared) {
                         throw stopNow(reason);
                     }
-                    // Stop the member only after the new checkpoint is recorded. The new checkpoint has an intact copy
-                    // of the modified file, so the application can start from it once its bug is fixed.
+                    // The state machine has modified a file of the previous checkpoint, which is a bug, so the member
+                    // must stop. Delay the stop until the new checkpoint is recorded. The new checkpoint has an intact
+                    // copy of the file, so the application can restart from that checkpoint once the bug is fixed.
                     checkpoints.afterNextPurge(() -> stop.accept(reason));
                 }
                 if (shared) {

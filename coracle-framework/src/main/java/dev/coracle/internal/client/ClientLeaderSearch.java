@@ -29,7 +29,9 @@ final class ClientLeaderSearch {
          * requests to it. The time limit is long enough for the cluster to replace a frozen leader.
          */
         LEADER(2500),
-        /** Finds a member that knows the leader, or as a fallback any member. */
+        /**
+         * The search looks for a member that knows who the leader is. If it finds none in time, it accepts any member.
+         */
         MEMBER(1000);
 
         private final long fallbackNanos;
@@ -149,11 +151,12 @@ final class ClientLeaderSearch {
     }
 
     private void useFallback() {
-        // Discard responses from other clusters. Members without a leader may have sent them before this client learned
-        // its cluster's ID.
+        // Discard responses from other clusters. Such responses may have been collected before this client learned its
+        // own cluster's ID.
         replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
-        // Send requests through a follower only if the leader that it names is unreachable. If that leader has
-        // responded to this search, it has denied being the leader, so the follower is out of date.
+        // Fall back to a follower only if the leader that the follower names has not responded to this search. If that
+        // node has responded, it must have denied being the leader, which means that the follower's information is
+        // outdated.
         replies.values().stream()
                 .filter(reply ->
                         reply.knowsLeader() && !replies.containsKey(reply.list().leaderAddress()))
@@ -169,16 +172,16 @@ final class ClientLeaderSearch {
         if (result.isDone()) {
             return;
         }
-        // Do not switch to a restored cluster if any member reported an overload, because such a member may belong to
-        // the old cluster, which would then still be running.
+        // Consider switching to a restored cluster only if no address reported an overload. An overloaded member may
+        // belong to this client's current cluster, which would mean that the current cluster is still running.
         List<String> foreign =
                 failures.values().stream().anyMatch(ClientLeaderSearch::isOverloaded) ? List.of() : otherClusters();
         var unused = cluster.followRestored(foreign, repliesBefore).whenComplete((reply, error) -> {
             if (error == null) {
                 result.complete(reply);
             } else {
-                // Prefer the error from followRestored, which may explain why the client did not switch to the other
-                // cluster.
+                // If both errors say that a different cluster responded, report the one from followRestored. That error
+                // may also explain why the client did not switch to the other cluster.
                 Throwable reason =
                         RpcCalls.isOtherCluster(error) && RpcCalls.isOtherCluster(mostTelling) ? error : mostTelling;
                 result.completeExceptionally(

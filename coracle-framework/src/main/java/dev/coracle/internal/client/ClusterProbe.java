@@ -58,8 +58,8 @@ final class ClusterProbe {
         if (list.leader() == RawNode.NONE) {
             return CompletableFuture.completedFuture("");
         }
-        // Use a short timeout. The member's leader may be down, and a client that needs no cluster name should not be
-        // delayed.
+        // Give the member only a fifth of the timeout to reach its leader, which may be down. A long wait would delay
+        // even clients that do not need the cluster's name.
         byte[] request = LeaderTaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
         return RpcCalls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
                 .thenApply(RpcCalls.decoding(address, reply -> {

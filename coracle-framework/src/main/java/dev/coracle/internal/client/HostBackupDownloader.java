@@ -214,7 +214,8 @@ public final class HostBackupDownloader {
             try {
                 greeted = SnapshotDownloadStream.await(Objects.requireNonNull(greetings.get(host)));
             } catch (IOException e) {
-                // Skip an unresponsive host, since other hosts may have replicas of its groups.
+                // The host is unresponsive. Return an empty response instead of failing the backup, because other hosts
+                // may have replicas of the same groups.
                 return CompletableFuture.completedFuture(new byte[0]);
             }
             return call(greeted, request);
@@ -247,9 +248,9 @@ public final class HostBackupDownloader {
         }
 
         /**
-         * Downloads a group's backup from a host whose version does not support messages between groups. Afterwards,
-         * checks that the host was not upgraded during the download, because the group could then have exchanged
-         * messages, and the backup might be inconsistent.
+         * Downloads a group's backup from a host that runs an old version, which does not support messages between
+         * groups. Fails if the host was upgraded during the download. The group could then have exchanged messages with
+         * other groups, so its backup might be inconsistent with theirs.
          */
         private void fetchFromOlder(String group, OutputStream out) throws IOException {
             fetchGroup(group, out);
@@ -266,8 +267,9 @@ public final class HostBackupDownloader {
     }
 
     /**
-     * Downloads a group's backup from the first host that responds and runs the group. A failed backup is not retried
-     * on another host, because taking the snapshot may be what crashed the replica.
+     * Downloads a group's backup from the first host that responds and runs the group. If the download fails, it is not
+     * retried on another host. Taking the snapshot may have crashed the first replica, and could crash the next one
+     * too.
      */
     private void fetchGroup(String group, OutputStream out) throws IOException {
         CatalogueGroupRecord row = catalogue.group(group);
@@ -304,8 +306,9 @@ public final class HostBackupDownloader {
     }
 
     /**
-     * Fails if the group was deleted during the backup. The host may then have sent a new group with the same name,
-     * whose type may differ from the type recorded in the backup.
+     * Throws an exception if the group was deleted while its backup was downloaded. In that case, the downloaded data
+     * may belong to a newer group with the same name. That group's type may differ from the type that the backup
+     * records.
      */
     private void requireNoSuccessor(MembersReply host, CatalogueGroupRecord row) throws IOException {
         byte[] request = GroupLocations.request(List.of(row.name()));

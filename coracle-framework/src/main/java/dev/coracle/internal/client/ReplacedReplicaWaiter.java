@@ -25,7 +25,7 @@ final class ReplacedReplicaWaiter {
     private final MemberAdminClient calls;
     private final MembersReply hosts;
 
-    /** For each host ID, the restored groups that replace a replica on that host. */
+    /** Maps each host's ID to the restore plans of the groups that have an old replica on that host. */
     private final Map<Long, List<GroupRestorePlan>> byHost = new TreeMap<>();
 
     ReplacedReplicaWaiter(MemberAdminClient calls, MembersReply hosts) {
@@ -67,8 +67,8 @@ final class ReplacedReplicaWaiter {
     }
 
     /**
-     * Waits until the replicas that the restore has replaced have stopped. Unresponsive hosts are skipped. This is safe
-     * because the restore would have been refused unless a majority of each group's replicas were on responsive hosts.
+     * Waits until the old replicas of the restored groups have stopped. Does not wait for replicas on unresponsive
+     * hosts. Those replicas are too few to form a majority, because the restore is refused if they could form one.
      */
     void awaitStops() {
         for (Member host : hosts.list().members()) {
@@ -81,8 +81,9 @@ final class ReplacedReplicaWaiter {
     }
 
     /**
-     * Waits for one replaced replica to stop. Returns false if the replica's host is unresponsive, and true otherwise.
-     * A refused call also returns true, because a host refuses the call while the replica is shutting down.
+     * Waits for one old replica of a restored group to stop. Returns false if the replica's host is unresponsive.
+     * Returns true if the host responds, even with a refusal, because a host refuses this call while the replica is
+     * shutting down.
      */
     private boolean maybeAwait(Member host, GroupRestorePlan founding) {
         byte[] request = RestoreStep.AWAIT

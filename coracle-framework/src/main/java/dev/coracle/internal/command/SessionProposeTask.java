@@ -26,7 +26,7 @@ public final class SessionProposeTask<R extends @Nullable Object> extends Comman
 
     @Override
     public boolean isIdempotent() {
-        return true; // The session deduplicates retries.
+        return true; // A retry is safe, because the session detects duplicate commands.
     }
 
     @Override

@@ -24,7 +24,8 @@ final class DataSubdirectories {
     private static final String TEMPORARY_SUFFIX = ".tmp";
 
     /**
-     * The separator that is put between a file's name and a member ID when the files of a former member are renamed.
+     * The infix that is used when a former member's files are renamed. The new name is the old name, this infix, and
+     * the member's ID.
      */
     private static final String LEFT = ".left-";
 
@@ -53,8 +54,9 @@ final class DataSubdirectories {
     }
 
     /**
-     * Refuses a subdirectory that is a dangling link, which would otherwise look empty. Also warns about files that are
-     * links.
+     * Throws an exception if a subdirectory is a symbolic link whose target is missing. Without this check, such a
+     * subdirectory would appear to be empty. Also logs a warning for each of the member's files that is a symbolic
+     * link.
      */
     void checkLinks() throws StorageException {
         try {
@@ -106,8 +108,8 @@ final class DataSubdirectories {
     }
 
     /**
-     * Returns whether there is a log. For a host, checks the journal, because the log's other subdirectories remain
-     * even if the journal is gone.
+     * Returns whether the data directory contains a Raft log. On a multi-group host, only files in the shared log's
+     * journal directory count, because the log's other subdirectories can remain after the journal is gone.
      */
     boolean holdsLog() throws StorageException {
         return holdsFiles(isHost ? new HostLayout(path).journal() : path.resolve(logName));
@@ -167,8 +169,8 @@ final class DataSubdirectories {
                     } else {
                         List<Path> targets = linkTargets();
                         Directories.setAside(disk, from, to, suffix);
-                        // Recreate the targets of symbolic links, because a link may point into a subdirectory that has
-                        // just been renamed.
+                        // One subdirectory may be a symbolic link into the subdirectory that was just renamed. Recreate
+                        // the link targets, so that no link is left dangling.
                         for (Path target : targets) {
                             disk.createDurably(target);
                         }
@@ -194,7 +196,10 @@ final class DataSubdirectories {
         return targets;
     }
 
-    /** Finds an unused file name, since some clusters reuse node IDs. */
+    /**
+     * Returns a path in the data directory with the given name, adding a number to the name if it is taken. A name that
+     * contains a node ID can be taken, because some clusters reuse node IDs.
+     */
     private Path freeName(String name) throws IOException {
         Path free = path.resolve(name);
         for (int number = 2; disk.exists(free); number++) {
@@ -203,7 +208,10 @@ final class DataSubdirectories {
         return free;
     }
 
-    /** Returns the given names, preceded by the host-only subdirectories if this is a host's directory. */
+    /**
+     * Returns the given subdirectory names. For the data directory of a multi-group host, the list also starts with the
+     * subdirectory that holds the host's groups.
+     */
     private List<String> withHostParts(String... names) {
         return Stream.concat(isHost ? Stream.of(HostLayout.GROUPS) : Stream.empty(), Stream.of(names))
                 .toList();

@@ -125,7 +125,8 @@ public final class HostDirectoryReader {
     }
 
     /**
-     * Returns the version that the hosts require, including requirements in entries that are not known to be committed.
+     * Returns the minimum version that the cluster requires of its hosts. Log entries that raise the minimum are taken
+     * into account even if they are not known to be committed.
      */
     public CompatibilityVersion required() {
         return required;

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CallbackDispatcher implements Executor {
     /**
-     * The minimum number of promises for which callbacks run in a {@link Burst}, which defers and batches the work that
-     * they submit. For fewer promises, the burst's timer causes more thread wake-ups than the batching saves.
+     * The minimum number of completed promises whose callbacks are run together in a {@link Burst}. A burst defers the
+     * work that the callbacks submit, and then submits it as one batch. A burst also needs a timer, so with fewer
+     * promises it would cause more thread wake-ups than it saves.
      */
     private static final int LARGE_BATCH = 32;
 
@@ -73,14 +74,18 @@ public final class CallbackDispatcher implements Executor {
         return new RequestPromise<>(this, false);
     }
 
-    /** Sets the check that tells whether the current thread is inside the member's {@code apply}. */
+    /**
+     * Sets the predicate that tells whether the current thread is inside the state machine's {@code apply} method.
+     * While the predicate is true, waiting for a request that needs the applier thread throws an exception.
+     */
     public void forbidWaitsWhen(BooleanSupplier isInsideApply) {
         insideApply = isInsideApply;
     }
 
     /**
-     * Runs code while forbidding it to wait for a request of any member or client in this process. Such a request might
-     * depend on the code's own group, and would then deadlock.
+     * Runs {@code code}, and makes any attempt by that code to wait for a Raft request throw an exception. This applies
+     * to the requests of all members and clients in this process. Any of them might depend on the group that is running
+     * the code, so waiting could deadlock.
      */
     public static <T> T withoutWaits(Supplier<T> code) {
         WITHOUT_WAITS.set(true);
@@ -112,8 +117,9 @@ public final class CallbackDispatcher implements Executor {
     }
 
     /**
-     * Called before an application thread blocks on a future. Flushes the thread's deferred work, and notifies the
-     * thread scheduler.
+     * Called before an application thread blocks on a future. Runs any work that the thread has deferred in a
+     * {@code Burst}, because the future may depend on that work. Also tells {@code World.Threads} that the thread is
+     * about to wait.
      */
     void beforeWait(CompletableFuture<?> future) {
         Burst.flushNow();
@@ -141,7 +147,10 @@ public final class CallbackDispatcher implements Executor {
         }
     }
 
-    /** Runs a promise's callbacks on another thread. The promise may already be queued. */
+    /**
+     * Runs a completed promise's callbacks on another thread, or on this thread if no other can be started. This method
+     * may be called even if the promise was already queued with {@code add}.
+     */
     void settle(RequestPromise<?> promise) {
         if (!start(() -> deliver(promise))) {
             deliver(promise);
@@ -171,8 +180,9 @@ public final class CallbackDispatcher implements Executor {
     }
 
     private void drain() {
-        // Take the whole stack before allocating anything. A new task is started only when the stack is empty, so an
-        // OutOfMemoryError before this point would stall all later callbacks.
+        // Empty the stack first, before any allocation can throw an OutOfMemoryError. A new drain task starts only when
+        // a promise is added to an empty stack. If this task died and left the stack non-empty, no later callback would
+        // ever run.
         RequestPromise<?> promise = newest.getAndSet(null);
         List<RequestPromise<?>> batch = new ArrayList<>();
         while (promise != null) {

@@ -7,8 +7,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A dependent stage of a {@link RequestPromise}. Blocking on it works in a simulation, and is refused inside {@code apply} if
- * it would deadlock.
+ * A future that is derived from a {@link RequestPromise}, for example by {@code thenApply}. Unlike a plain
+ * {@code CompletableFuture}, it supports blocking waits in a simulation. It also throws an exception if a wait inside
+ * the state machine's {@code apply} would deadlock.
  */
 final class RequestCompletionStage<T extends @Nullable Object> extends CallbackDispatchingFuture<T> {
     RequestCompletionStage(CallbackDispatcher dispatcher, @Nullable CompletableFuture<Boolean> need) {
@@ -46,11 +47,11 @@ final class RequestCompletionStage<T extends @Nullable Object> extends CallbackD
     }
 
     /**
-     * Prepares the current thread to wait for this stage. Returns null if the thread may simply block.
+     * Prepares the current thread to wait for this stage. Returns null if the thread may simply block on this stage.
      *
-     * <p>Inside the state machine's {@code apply}, blocking could deadlock if this stage depends on the applier thread.
-     * In that case this method returns a future for the caller to wait on instead. That future completes when this
-     * stage completes, or when the stage turns out to depend on the applier thread.
+     * <p>A thread that is inside the state machine's {@code apply} would deadlock if this stage needs the applier
+     * thread. For such a thread, this method returns a different future to wait on. The returned future completes as
+     * soon as this stage either completes or turns out to need the applier thread.
      */
     private @Nullable CompletableFuture<?> beginWait() {
         if (isDone()) {

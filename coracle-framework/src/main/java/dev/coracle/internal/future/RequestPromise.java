@@ -54,8 +54,9 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
     private volatile @Nullable Object outcome;
 
     /**
-     * The first thread that waits for this promise. It has its own field so that the common case of one waiter needs no
-     * latch. When this thread stops waiting, it must ensure that the callbacks run.
+     * The first thread that waits for this promise, or null. Further threads wait on a latch, so the common case of a
+     * single waiter allocates no latch. The first waiter is responsible for making the callbacks run when it stops
+     * waiting.
      */
     private volatile @Nullable Thread waiter;
 
@@ -90,8 +91,8 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
     }
 
     /**
-     * Makes an outcome visible without running callbacks, and returns false if there already is one. The caller must
-     * call {@link #settle} afterwards.
+     * Sets this promise's outcome and wakes the waiting threads, but does not run the callbacks. The caller must call
+     * {@link #settle} afterwards to run them. Returns false if the outcome was already set.
      */
     public final boolean publish(@Nullable Object value) {
         boolean first = set(value);
@@ -103,7 +104,10 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
         return OUTCOME.compareAndSet(this, (Object) null, value == null ? NULL : value);
     }
 
-    /** Wakes all waiting threads, and returns whether the {@link #waiter} was among them. */
+    /**
+     * Wakes all threads that wait for this promise. Returns true if a thread is registered in {@link #waiter}, the
+     * field for the first waiting thread.
+     */
     private boolean wake() {
         CountDownLatch latch = others;
         if (latch != null) {
@@ -130,7 +134,7 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
         dispatcher.settle(this);
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // The value is null only where the type allows it.
+    @SuppressWarnings({"unchecked", "NullAway"}) // Returns null only if T is a nullable type.
     private T value() {
         return NULL.equals(outcome) ? null : (T) outcome;
     }
@@ -175,8 +179,8 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
     // ---- polling
 
     /**
-     * Returns whether the outcome has been published but the callbacks have not run yet. As a side effect, completes
-     * the underlying future if it has no callbacks.
+     * Returns whether this promise has an outcome and has callbacks that have not run yet. If the promise has an
+     * outcome but no callbacks, this method completes the underlying {@code CompletableFuture} and returns false.
      */
     private boolean hasPendingCallbacks() {
         if (outcome == null || super.isDone()) {

@@ -26,8 +26,9 @@ record BootstrapProbeRound(Empty self, long ignoredCluster, Map<String, Bootstra
     }
 
     /**
-     * Returns whether a responding member belongs to the cluster that this process is configured for. The member must
-     * know one of the configured addresses, because a host name may temporarily resolve to an unrelated process.
+     * Returns whether a responding member belongs to the cluster that this process is configured for. Besides having
+     * the right cluster name, the member must know this process's address or that of an initial member. This guards
+     * against a host name that temporarily resolves to an unrelated process.
      */
     boolean isOurs(InCluster member) {
         return member.clusterId() != ignoredCluster
@@ -61,10 +62,11 @@ record BootstrapProbeRound(Empty self, long ignoredCluster, Map<String, Bootstra
 
     /**
      * Returns the addresses through which this process can join the existing cluster. Only the configured addresses and
-     * {@code laterPods} are considered, because an address that was learned from an incoming call is not trusted.
+     * those in {@code laterPods} are considered. Addresses that were learned from incoming calls are not trusted.
      *
-     * <p>Members of older versions are used only if no newer member has responded. They do not report their cluster's
-     * ID, so they may belong to a second cluster that was bootstrapped by mistake.
+     * <p>Members that run an older version are returned only if no member with a newer version has responded. Older
+     * members do not report their cluster's ID, so they might belong to a second cluster that was bootstrapped by
+     * mistake.
      */
     List<String> joinAddresses(Collection<String> laterPods) {
         List<String> known = members().keySet().stream()
@@ -77,7 +79,10 @@ record BootstrapProbeRound(Empty self, long ignoredCluster, Map<String, Bootstra
                 : known;
     }
 
-    /** Returns the reasons why no cluster may be bootstrapped yet, with one message per address. */
+    /**
+     * Returns the reasons why this process must not bootstrap a cluster yet. There is one message for each address
+     * whose response prevents bootstrapping.
+     */
     List<String> obstacles(Collection<String> suspects) {
         List<String> obstacles = new ArrayList<>();
         answers.forEach((address, answer) -> {

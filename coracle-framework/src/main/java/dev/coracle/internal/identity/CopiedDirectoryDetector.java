@@ -56,9 +56,10 @@ public final class CopiedDirectoryDetector {
     }
 
     /**
-     * The runs (process lifetimes) of one peer that this member has allowed to connect.
+     * The processes of one peer that this member has allowed to connect. Each {@code Run} stands for one process, from
+     * its start to its exit.
      *
-     * @param recorded the last run that had a start ID, if there was one
+     * @param recorded the most recent process that presented a start ID, if any did
      */
     private record Known(Run current, @Nullable Run previous, Run recorded) {}
 
@@ -100,13 +101,16 @@ public final class CopiedDirectoryDetector {
         this.timing = timing;
     }
 
-    /** Refuses a peer whose directory appears to be a copy. */
+    /**
+     * Decides whether to accept a peer's connection. The connection is refused if the peer appears to run on a copy of
+     * a data directory.
+     */
     synchronized Verdict admit(Handshake caller) {
         List<Long> starts = caller.starts();
         Run run = new Run(starts.isEmpty() ? 0 : starts.get(starts.size() - 1), caller.address());
         Known peer = known.get(caller.node());
-        // If the peer's previous process reconnects, accept it. It is still running, so it is the original, and the
-        // process that connected after it is the copy.
+        // Accept an unknown peer. Also accept a peer's previous process if it connects again. That process is evidently
+        // still running, so it is the original, and the newer process runs on the copy.
         if (peer == null || run.is(peer.previous)) {
             known.put(caller.node(), new Known(run, null, run));
         } else if (!run.is(peer.current)) {
@@ -123,8 +127,9 @@ public final class CopiedDirectoryDetector {
                         MemberIds.nameOf(caller.node()) + " runs already, and answers at "
                                 + contacts.addressOf(caller.node()));
             }
-            // Forget the earlier process if it had no start ID and used the caller's address. It must have exited,
-            // since the caller now listens there.
+            // Normally, remember the peer's earlier process in case it connects again. Forget it if it had no start ID
+            // and had the same address as the caller. It must have exited, because the caller now listens at that
+            // address.
             Run previous = peer.current.start == 0 && peer.current.address.equals(run.address) ? null : peer.current;
             known.put(caller.node(), new Known(run, previous, run.start == 0 ? last : run));
         }
@@ -142,7 +147,11 @@ public final class CopiedDirectoryDetector {
         worker.execute(directory::startAdmitted);
     }
 
-    /** Handles a refusal by a peer that considers this directory a copy. */
+    /**
+     * Called when a peer has refused this member's connection because this member seems to run on a copied data
+     * directory. Stops this member immediately if the copy is outdated. For any other refusal code, checks again after
+     * a grace period.
+     */
     public void refused(long peer, RefusalCode code, String text) {
         if (code == RefusalCode.COPY) {
             stop(peer, text);
@@ -163,8 +172,8 @@ public final class CopiedDirectoryDetector {
     }
 
     /**
-     * Stops this member if the given peer is reachable and still reports that another process runs on a copy of this
-     * member's data directory.
+     * Stops this member if the given peer is reachable and is still refusing it. The peer's reason is that another
+     * process is already running with this member's ID and data.
      */
     private void recheck(long peer, String text) {
         String address = contacts.addressOf(peer);
@@ -172,7 +181,8 @@ public final class CopiedDirectoryDetector {
             return;
         }
         var unused = contacts.memberAt(address).thenAccept(responder -> {
-            // Check again, because the peer may have accepted this member's connection during the call.
+            // Check isObjecting again. The peer may have accepted this member's connection while the memberAt call was
+            // in flight.
             if (isObjecting(peer) && responder == peer) {
                 stop(peer, text);
             } else if (isObjecting(peer)) {

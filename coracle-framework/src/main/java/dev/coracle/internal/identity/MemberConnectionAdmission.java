@@ -96,8 +96,8 @@ public final class MemberConnectionAdmission implements Admission {
     }
 
     /**
-     * Records the address in a caller's handshake. Otherwise a lagging node, which may not know the leader or its new
-     * address yet, could not respond.
+     * Remembers the address that a connecting peer announced in its handshake. If this node is lagging, its member
+     * table may not have the leader's current address yet. The announced address lets this node respond anyway.
      */
     private void learnAddress(Handshake handshake) {
         String address = handshake.address();
@@ -179,8 +179,9 @@ public final class MemberConnectionAdmission implements Admission {
     }
 
     /**
-     * Confirms to another node that its member ID belongs to its data directory. The pair is first recorded durably, so
-     * that this member never confirms a different directory for the same ID.
+     * Responds to a node that asks this member to confirm its identity, which is its member ID together with its data
+     * directory. This member durably records the identity before confirming it. It therefore never confirms two
+     * different data directories for the same member ID.
      */
     public void confirm(RemoteMemberIdentity other, CallHandler.Responder responder) {
         ClusterIdentityFile file = directory.member();

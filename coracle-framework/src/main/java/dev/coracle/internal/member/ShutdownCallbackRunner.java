@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the callbacks of {@code Raft.stopped}, and lets {@code close} wait for them. Without that wait, the process
- * could exit before the callbacks finish, when a shutdown hook closes the member.
+ * Runs the callbacks of the {@code Raft.stopped} future, and lets {@code close} wait until they have finished. The wait
+ * matters when a JVM shutdown hook closes the member: without it, the process could exit in the middle of a callback.
  */
 final class ShutdownCallbackRunner {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -52,8 +52,8 @@ final class ShutdownCallbackRunner {
     }
 
     /**
-     * Waits a limited time for a stopped member's callbacks. Returns immediately if the callbacks are waiting for the
-     * calling thread.
+     * Waits a limited time for the callbacks of {@code Raft.stopped} to finish. To avoid a deadlock, returns
+     * immediately if a callback is itself waiting for the calling thread.
      */
     void await() {
         Thread running = runner;

@@ -25,10 +25,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to add or remove members, modeled on the ChangeConfig call of the raftify library. Nodes are added by
- * address, and a node whose ID is 0 is assigned a new one. A request with several changes enters a joint configuration,
- * which must be left explicitly. Joining nodes also use this request to be promoted to voters, because leaders of all
- * versions support it.
+ * A request to add or remove members, modeled on the ChangeConfig call of the raftify library. Each node to add is
+ * given by its address. If its ID is 0, the leader assigns it a new ID. A request with several changes enters a joint
+ * configuration, which must be left explicitly.
+ *
+ * <p>A joining node also sends this request in order to be promoted to voter, because leaders of every version support
+ * this request.
  *
  * @param sender the ID of the member that sent the request, or 0 for none. It is not part of the encoding
  */
@@ -136,7 +138,10 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
         return null;
     }
 
-    /** Reserves an ID for each change that has none, one at a time, and then applies the changes. */
+    /**
+     * Reserves a new member ID for each change whose node ID is 0, and then applies all changes. The IDs are reserved
+     * one at a time, starting with the change at {@code position}.
+     */
     private void assignIds(
             int position,
             List<Long> ids,

@@ -16,7 +16,10 @@ public final class RaftifyForwarder implements ThirdPartyLeaderForwarder {
 
     private final Leaders leaders;
 
-    /** The addresses found to run raftify since the last leader change. */
+    /**
+     * The addresses of the nodes that are known to run raftify instead of Coracle. The set is cleared when the leader
+     * changes.
+     */
     private final Set<String> addresses = ConcurrentHashMap.newKeySet();
 
     public RaftifyForwarder(Leaders leaders) {
@@ -37,8 +40,8 @@ public final class RaftifyForwarder implements ThirdPartyLeaderForwarder {
         if (!RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
             return false;
         }
-        // Return true even if a concurrent call has already recorded the address as a raftify node, because this
-        // request must be resent in raftify's protocol too.
+        // Ignore the result of add(). A concurrent request may already have recorded that this node runs raftify, but
+        // this request must still be resent in raftify's protocol.
         addresses.add(address);
         return true;
     }

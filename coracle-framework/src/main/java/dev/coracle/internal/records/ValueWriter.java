@@ -26,7 +26,7 @@ public final class ValueWriter {
         }
     }
 
-    /** Leaves the innermost record. */
+    /** Records that the innermost nested record has been written completely, by decrementing the nesting depth. */
     void leave() {
         depth--;
     }
@@ -59,7 +59,10 @@ public final class ValueWriter {
         bytes[length++] = (byte) rest;
     }
 
-    /** Writes the prefix of a nullable value: its size plus one. The size of {@code null} is -1. */
+    /**
+     * Writes the size prefix of a nullable value. The caller passes -1 for {@code null}. The prefix is the size plus
+     * one, so {@code null} is written as 0.
+     */
     void size(int size) {
         unsigned(size + 1L);
     }

@@ -75,8 +75,8 @@ public final class MonitoredPeerRegistry {
     }
 
     /**
-     * Fails all pending calls when a client is closed. The peers cannot do so themselves, because a closed client's
-     * timer no longer runs tasks.
+     * Fails the pending calls to all peers. Called when a client is closed. The calls would otherwise never time out,
+     * because the timer of a closed client no longer runs tasks.
      */
     public void close() {
         watched().forEach(MonitoredPeer::close);

@@ -10,11 +10,12 @@ import dev.coracle.raft.EntryId;
 import java.util.Optional;
 
 /**
- * The response to {@link CallKind#RECOVER_GROUP}. Hosts of release 4d560711 send only the plan.
+ * The response to a {@link CallKind#RECOVER_GROUP} request, which recovers a group from one surviving replica. Hosts
+ * that run release 4d560711 send only the {@code plan} component.
  *
  * @param lastTerm the term of the surviving replica's last entry
- * @param source the source ID of the surviving replica's events, or 0
- * @param commit the commit index that the surviving replica knows
+ * @param source the ID that identifies the group as the source of its events, or 0 if it has none
+ * @param commit the surviving replica's commit index
  */
 public record RecoverGroupResponse(GroupRecovery plan, long lastTerm, long source, long commit) {
     public Optional<LastEvent> lastEvent() {

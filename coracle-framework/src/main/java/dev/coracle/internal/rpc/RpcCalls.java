@@ -138,8 +138,8 @@ public final class RpcCalls {
 
     private static int rank(Throwable error) {
         if (!(cause(error) instanceof CallException call)) {
-            // An IllegalArgumentException means an invalid address. Any other error means that a member has responded,
-            // which is more informative.
+            // An IllegalArgumentException only says that the address is invalid, so it gets the lowest score. Any other
+            // such error implies that a member has responded, which makes the error more useful for diagnosis.
             return cause(error) instanceof IllegalArgumentException ? 0 : 5;
         }
         if (isLinkageFailure(call)) {
@@ -150,8 +150,8 @@ public final class RpcCalls {
             case REFUSED, OVERLOADED -> call.isOtherCluster() ? 3 : 4;
             case UNKNOWN_METHOD -> 3;
             case DEADLINE -> 1;
-            // Rank a broken connection above a member that is merely down, because it may mean that only one side uses
-            // TLS.
+            // A broken connection scores higher than a member that is simply down. It is more useful for diagnosis,
+            // because it may reveal that only one side uses TLS.
             case UNREACHABLE -> DOWN.matcher(text(call)).find() ? 0 : 2;
         };
     }

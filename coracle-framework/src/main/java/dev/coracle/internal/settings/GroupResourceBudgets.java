@@ -17,8 +17,8 @@ public interface GroupResourceBudgets {
         TIMERS,
         UNEXPIRED_KEYS,
         /**
-         * The budget for all idempotency keys, including expired ones, which stay in memory until their group stores
-         * new keys.
+         * The memory budget for all idempotency keys, including expired ones. An expired key stays in memory until its
+         * group stores new keys.
          */
         ALL_KEYS
     }

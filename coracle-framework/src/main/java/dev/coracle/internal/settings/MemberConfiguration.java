@@ -69,12 +69,15 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     private static final int MAX_RAFT_RS_ENTRY_BYTES = (4 << 20) - (64 << 10);
 
     /**
-     * The application's state machine. It is unset only in the settings of a group type, which serve as a template for
-     * {@link #forReplica}.
+     * The application's state machine. This field is null in the settings of a group type, because those settings are
+     * only a template from which {@link #forReplica} creates each replica's settings.
      */
     public S machine;
 
-    /** The object to which commands are applied: {@link #machine}, or an observer that wraps it. */
+    /**
+     * The state machine whose {@code apply} method the member calls. This is either {@link #machine} itself, or a
+     * wrapper that observes the calls and delegates them to it.
+     */
     public StateMachine<C, R> applied;
 
     public final Codec<C> commands;
@@ -170,7 +173,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public long maxPendingBytes = 64 << 20;
     public boolean repeatLostQueries = true;
 
-    /** The value of {@link #maxPendingBytes} if the application has set it explicitly, and otherwise 0. */
+    /**
+     * The memory to reserve for incoming requests, in bytes. This equals {@link #maxPendingBytes} if the application
+     * has set that limit explicitly, and is 0 otherwise.
+     */
     public long reservedRequestBytes;
 
     /**
@@ -181,8 +187,9 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public boolean requireData;
 
     /**
-     * The ID of an unrelated cluster to ignore, or 0 for none. Normally, a call from another cluster that expects a
-     * member at this address prevents this member from bootstrapping or running its own cluster.
+     * The ID of an unrelated cluster to ignore, or 0 for none. If another cluster calls this address and expects one of
+     * its own members here, this member normally refuses to bootstrap or run its own cluster. Calls from the ignored
+     * cluster do not have that effect.
      */
     public long ignoreCluster;
 
@@ -243,7 +250,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     }
 
     /** Creates the settings of a group type, which has no state machine yet. */
-    @SuppressWarnings("NullAway") // The state machine is set in each replica's copy.
+    @SuppressWarnings("NullAway") // The machine field stays null here; forReplica() sets it in its copy.
     public MemberConfiguration(Codec<C> commands, Codec<R> results) {
         this.commands = commands;
         this.results = results;
@@ -297,7 +304,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         }
     }
 
-    /** Returns this member's version. */
+    /**
+     * Returns the version information that determines which data and peers this member is compatible with. It consists
+     * of the data format level, whether the state is on disk, and the application's version.
+     */
     public CompatibilityVersion version() {
         return new CompatibilityVersion(CompatibilityVersion.LEVEL, isOnDisk(), applicationVersion);
     }
@@ -358,7 +368,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
                 "must not be given with an ActiveStateMachine, which needs the native dialect");
     }
 
-    /** Runs the application's check on a command, and returns the command's requirements. */
+    /**
+     * Validates a command with the application's {@code commandCheck}. Returns the conditions that must hold before the
+     * command may be appended to the log, such as a minimum version.
+     */
     public CommandAppendPreconditions checkCommand(C command) {
         commandCheck.accept(command);
         return neededBy(command);
@@ -374,7 +387,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     }
 
     /** Returns a shallow copy of these settings. */
-    @SuppressWarnings("unchecked") // A clone has its original's type.
+    @SuppressWarnings("unchecked") // The cast is safe, because clone() returns an object of the same type.
     public MemberConfiguration<C, R, S> copy() {
         try {
             return (MemberConfiguration<C, R, S>) clone();

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface EffectStateHandler<C, R extends @Nullable Object> {
     /**
-     * Runs the application's commands and handlers for the effect handler. Implementations refuse entries that the
-     * operator has chosen to skip, and record any exception that the application throws.
+     * The callbacks through which an {@code EffectStateHandler} runs application code, namely commands and the handlers
+     * for returned messages. An implementation refuses log entries that an operator has chosen to skip. It also records
+     * any exception that the application code throws.
      */
     interface Commands<R extends @Nullable Object> {
         /** Applies a command, or throws a {@link CommandRefusedException} if it is refused or skipped. */
@@ -45,7 +46,7 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
     /** Returns the group's logger. Thread-safe. */
     MemberLogger log();
 
-    /** Sets the term of the entry that is about to be applied. */
+    /** Called before a log entry is applied, with the term of that entry. */
     void onEntry(long term);
 
     /** Called when an entry has been applied. */
@@ -53,20 +54,25 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
 
     /**
      * Checks that a command may be applied. Throws a {@link MismatchException} if the state machine is incompatible
-     * with the log at this entry, and refuses the command if the group has been closed.
+     * with the log at this entry. Refuses the command if the group has been closed to new commands.
      */
     void beforeCommand(EntryInfo entry);
 
     /** Applies a command to the state machine, and records the command's effects if it returns normally. */
     R run(StateMachine<C, R> machine, C command, EntryInfo entry);
 
-    /** Applies the data of an {@link EntryEnvelope.OfEffects}, and returns the result for its proposer. */
+    /**
+     * Applies a log entry that manages the group's effects rather than holding an application command. Returns the
+     * result for the entry's proposer.
+     *
+     * @param data the payload of the entry's {@link EntryEnvelope.OfEffects} envelope
+     */
     @Nullable
     Object apply(EntryInfo entry, byte[] data, Commands<R> commands);
 
     /**
-     * Returns whether the effects are in a state in which a snapshot may be taken. If not, the snapshot is postponed.
-     * Thread-safe.
+     * Returns whether the group's events, timers and messages can be captured for a snapshot now. If they cannot, the
+     * snapshot is postponed. Thread-safe.
      */
     boolean mayPin();
 
@@ -76,6 +82,9 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
      */
     StateMachine.@Nullable PinnedState pin();
 
-    /** Replaces the effects with those of a snapshot. {@code data} is null if the snapshot has none. */
+    /**
+     * Replaces the group's effects (events, timers and messages) with the ones stored in a snapshot. {@code data} is
+     * null if the snapshot contains no effects.
+     */
     void restore(@Nullable InputStream data) throws IOException;
 }

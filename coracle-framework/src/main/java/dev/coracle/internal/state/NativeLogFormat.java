@@ -42,7 +42,7 @@ public final class NativeLogFormat implements LogFormat {
 
     @Override
     public int overheadBytes() {
-        // The envelope, and the time in the context.
+        // The overhead is the envelope around the command, plus the timestamp in the entry's context.
         return EntryEnvelope.SESSION_OVERHEAD_BYTES + Long.BYTES;
     }
 
@@ -78,7 +78,7 @@ public final class NativeLogFormat implements LogFormat {
 
     @Override
     public EntryInfo entryInfo(long index, byte @Nullable [] context) {
-        // Later versions may append more after the time.
+        // The context starts with the timestamp. Ignore any further bytes, so that later versions can add fields.
         return context == null || context.length < Long.BYTES
                 ? EntryInfo.of(index, null)
                 : EntryInfo.of(

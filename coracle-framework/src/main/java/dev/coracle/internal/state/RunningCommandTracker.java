@@ -34,15 +34,17 @@ public final class RunningCommandTracker {
     private @Nullable ThreadLocal<RunningCommandTracker> lastUsed;
 
     /**
-     * Makes each applier thread store this tracker in {@code shared} when it starts a command. Called before the node
-     * runs.
+     * Sets a thread-local variable in which an applier thread stores this tracker whenever it starts one of this
+     * group's commands. This shows which group a thread is working for when groups share threads. Must be called before
+     * the node starts.
      */
     public void noteIn(ThreadLocal<RunningCommandTracker> shared) {
         lastUsed = shared;
     }
 
     /**
-     * Runs code on the applier thread as if it were a command, so that the code is also forbidden to wait for requests.
+     * Runs code on the applier thread, and tracks it as if it were a command. Like a command, the code is not allowed
+     * to wait for Raft requests.
      */
     public <T> T asApply(Supplier<T> code) {
         begin(lastIndex());
@@ -55,7 +57,10 @@ public final class RunningCommandTracker {
         }
     }
 
-    /** Returns whether the applier thread is inside {@link #asApply}. */
+    /**
+     * Returns whether the applier thread is running code that was passed to {@link #asApply}, as opposed to a command
+     * from the log.
+     */
     boolean isDeciding() {
         return deciding;
     }

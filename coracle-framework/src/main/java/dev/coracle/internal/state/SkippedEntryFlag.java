@@ -7,9 +7,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flag that marks an entry whose command an operator has skipped. The flag is one byte in the entry's context,
- * after the timestamp if there is one. It carries the skip into backups, and to members that never had the setting.
- * Only the native dialect uses it. Releases up to 4d560711 preserve the flag but ignore it.
+ * Reads and writes the flag that marks a log entry whose command an operator has chosen to skip. The flag is one byte
+ * in the entry's context, after the timestamp if there is one.
+ *
+ * <p>Because the flag is part of the entry, it reaches backups, and members that were never configured to skip the
+ * entry. Only Coracle's native protocol uses the flag. Releases up to 4d560711 preserve the flag but ignore it.
  */
 public final class SkippedEntryFlag {
     private static final byte FLAG = 'S';

@@ -16,8 +16,8 @@ public final class SnapshotCapturePermit {
     private final AtomicBoolean held = new AtomicBoolean();
 
     /**
-     * Whether the application's code that captures the state is currently running. Other members query this, so that
-     * they can avoid running the same code while it hangs here.
+     * Whether the application's code that captures the state for a snapshot is currently running. Other members ask for
+     * this flag. If the code hangs on this member, they can then avoid running it and hanging too.
      */
     private volatile boolean pinning;
 

@@ -34,7 +34,7 @@ public record SnapshotHeader(
         AppliedEntryHashChain.@Nullable Point hash,
         boolean checkpoint,
         boolean effects) {
-    /** The size of the magic and the version. */
+    /** The number of bytes that the magic number and the format version occupy at the start of a snapshot. */
     public static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
     /** The number of sections in every header version except 1. */
@@ -74,7 +74,10 @@ public record SnapshotHeader(
         return version == CHECKPOINT_VERSION || version == LAST_VERSION;
     }
 
-    /** Returns whether a checkpoint has effects, given its first {@link #PREFIX_BYTES} bytes. */
+    /**
+     * Returns whether a checkpoint's snapshot has a section with the group's events, messages and timers. The argument
+     * is the first {@link #PREFIX_BYTES} bytes of the snapshot.
+     */
     public static boolean hasEffects(byte[] prefix) {
         return ByteBuffer.wrap(prefix).getInt(Long.BYTES) >= EFFECTS_VERSION;
     }
@@ -85,7 +88,8 @@ public record SnapshotHeader(
     }
 
     /**
-     * Copies a snapshot up to the end of its member table, and raises the required version there.
+     * Copies the start of a snapshot, up to and including its member table. In the copy, the minimum version that the
+     * member table requires is raised to {@code required}.
      *
      * @return the number of bytes that were read
      */
@@ -138,7 +142,10 @@ public record SnapshotHeader(
         data.write(bytes);
     }
 
-    /** Reads the header, and leaves the stream at the start of the effects or of the application's state. */
+    /**
+     * Reads a snapshot's header. Afterwards, the stream is positioned at the section with the group's events, messages
+     * and timers. If there is no such section, it is positioned at the application's state.
+     */
     public static SnapshotHeader read(InputStream in) throws IOException {
         DataInputStream data = new DataInputStream(in);
         long magic = data.readLong();

@@ -52,9 +52,9 @@ public final class ClusterProblemReporter {
     }
 
     /**
-     * Reports a problem if the root group has no leader while some hosted groups still serve requests. Returns whether
-     * that is the case. The reports of learners are ignored, because learners keep naming the last leader after it is
-     * gone.
+     * Adds a problem to the list if the hosts' root group has no leader, although some hosted groups still serve
+     * requests. Returns whether the problem was added. Only voters are asked whether there is a leader, because a
+     * learner keeps naming the last leader after that leader is gone.
      */
     private boolean maybeReportOutageOfHosts() {
         int groups = reports.stream()

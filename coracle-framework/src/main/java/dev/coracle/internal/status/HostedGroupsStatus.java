@@ -6,12 +6,18 @@ import dev.coracle.Usage;
 import dev.coracle.node.Reply;
 import java.util.List;
 
-/** Adds information about a host's groups to the status and report of its root group member. Thread-safe. */
+/**
+ * Supplies information about the groups that run on a host. The host's member of the root group includes this
+ * information in its own status and report. Thread-safe.
+ */
 public interface HostedGroupsStatus {
-    /** The instance for a member that is not a host, and so adds nothing. */
+    /** An implementation that supplies no information. It is used by standalone members, which host no groups. */
     HostedGroupsStatus NONE = new HostedGroupsStatus() {};
 
-    /** Adds the groups' warnings and readiness to a status, and replies with the result by the deadline. */
+    /**
+     * Adds the warnings and the readiness of this host's groups to {@code status}. Passes the combined status to
+     * {@code reply}, no later than the deadline.
+     */
     default void addTo(RaftStatus status, long deadlineNanos, Reply<RaftStatus> reply) {
         reply.done(status);
     }
@@ -21,7 +27,10 @@ public interface HostedGroupsStatus {
         return GroupCounts.UNKNOWN;
     }
 
-    /** Returns the groups' usage of their limits, as of the last status request. */
+    /**
+     * Returns how much of each resource limit this host's groups are using. The values were collected by the last
+     * status request.
+     */
     default List<Usage> usage() {
         return List.of();
     }

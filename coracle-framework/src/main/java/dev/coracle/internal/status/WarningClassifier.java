@@ -37,8 +37,9 @@ public final class WarningClassifier {
     }
 
     /**
-     * Rewords a replica's warning for inclusion in its host's status. Status pages search for the original wording, and
-     * would conclude from it that the whole host hangs.
+     * Rewords a replica's warning so that it can be included in the status of the replica's host. Status pages detect a
+     * hang by searching warnings for a certain phrase. If that phrase were left unchanged, they would report that the
+     * whole host hangs.
      */
     public static String ofReplica(String text) {
         return text.replace(Phrase.HANGS.words(), " hangs; ");

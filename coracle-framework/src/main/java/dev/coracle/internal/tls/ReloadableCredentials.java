@@ -66,8 +66,8 @@ public final class ReloadableCredentials {
     }
 
     /**
-     * Returns credentials for outgoing connections. If {@code roles} is true, they refuse servers whose certificate was
-     * signed by a member or client.
+     * Returns the gRPC credentials for outgoing connections. If {@code roles} is true, the credentials reject a server
+     * whose certificate was signed with the certificate of a member or a client.
      */
     public ChannelCredentials channel(boolean roles) {
         return TlsChannelCredentials.newBuilder()

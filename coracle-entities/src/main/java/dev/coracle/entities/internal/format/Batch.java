@@ -4,17 +4,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log entry with the row changes, events and messages of several commands that the leader has run.
+ * A log entry that holds the results of several commands that the leader has run: their row changes, events and
+ * messages.
  *
- * @param basis the log index of the last batch that had been applied when the commands ran. This batch is rejected if
- *     another one has been applied since.
+ * @param basis the log index of the last batch that had been applied when the commands ran. If another batch has been
+ *     applied since then, the commands saw outdated rows, so this batch is rejected.
  */
 public record Batch(long basis, Progress progress, List<Write> writes, List<Emit> events, List<Send> messages)
         implements Input {
     /** The maximum size that one command may add to a batch. */
     public static final int MAX_COMMAND_BYTES = 1 << 20;
 
-    /** The size at which a batch is full, so that no further command is started. */
+    /** The size in bytes at which the leader stops adding commands to a batch. */
     public static final int FULL_BYTES = 512 << 10;
 
     /**
@@ -35,7 +36,14 @@ public record Batch(long basis, Progress progress, List<Write> writes, List<Emit
         }
     }
 
-    /** An outgoing message: an encoded {@link Letter}, with the shard set, type and key of its recipient. */
+    /**
+     * An outgoing message to another entity.
+     *
+     * @param shards the name of the recipient's shard set
+     * @param type the recipient's entity type
+     * @param key the recipient's entity key
+     * @param letter the encoded {@link Letter}
+     */
     public record Send(String shards, String type, String key, byte[] letter) {
         public static Send of(String shards, String type, Letter letter) {
             return new Send(shards, type, letter.to(), Input.CODEC.encode(letter));

@@ -4,15 +4,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's counters, index cursors and paused command classes. Each batch replaces this record in the shard's
- * metadata.
+ * The bookkeeping that an entity shard's leader replicates: counters, positions in the shard's indexes, and the command
+ * classes that are paused. Each batch of commands stores a new version of this record in the shard's metadata.
  *
  * @param lastId the last ID that was assigned to a newly created entity, a timer or other work
  * @param takenIndex the log index of the last message that has left the inbox
- * @param takenBytes the total size of the messages that have left the inbox. Of the messages that are queued behind an
- *     entity's failed message, only the first {@link #LINE_PREFIX} are included.
+ * @param takenBytes the total size of the messages that have left the inbox. If an entity's messages are blocked behind
+ *     a failed message, only the first {@link #LINE_PREFIX} of the blocked messages are included.
  * @param parked the number of timers and messages that are set aside because they failed or are paused
- * @param counts the counts of other rows
+ * @param counts the row counts that the shard's status reports
  * @param suspicions the paused command classes, each listed at most once
  */
 public record Progress(
@@ -31,14 +31,15 @@ public record Progress(
             0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null, new Counts(0, 0, 0, 0), List.of());
 
     /**
-     * The number of messages at the front of an entity's queue of blocked messages whose sizes are included in
-     * {@code takenBytes}. The queue itself may be longer. This rule must stay, because release 9e2ff4b3 counts in the
-     * same way, and the inbox size would otherwise be wrong when that release leads.
+     * The maximum number of an entity's blocked messages whose sizes are added to {@code takenBytes}. Messages are
+     * blocked while they wait behind a failed message, and only the oldest ones are counted. Do not change this rule:
+     * release 9e2ff4b3 counts in the same way, and a leader that runs that release would compute a wrong inbox size.
      */
     public static final int LINE_PREFIX = 1000;
 
     /**
-     * Row counts for the shard's status. Each count always matches the stored rows.
+     * The numbers of timers, idempotency keys and messages that a shard reports in its status. The numbers are always
+     * consistent with the stored rows.
      *
      * @param timers the number of timers, including those that await a retry, and those of deleted entities that have
      *     not been removed yet
@@ -48,7 +49,8 @@ public record Progress(
     public record Counts(long timers, long keys, long taken, long inLines) {}
 
     /**
-     * A position in a time-ordered index. Invariant: the index has no entry before it.
+     * The position from which to search an index that is sorted by time, such as the index of timers. The index never
+     * has an entry before this position.
      *
      * @param misses the number of consecutive searches that have found nothing
      */
@@ -61,20 +63,23 @@ public record Progress(
     }
 
     /**
-     * A crash marker, which names the timer or message that the leader will run first in its next batch. If a later
-     * leader still finds the marker, that timer or message may have crashed the earlier leader.
+     * A marker that helps to find a timer or message that crashes the leader. The leader replicates the marker before
+     * it runs the timer or message, which it then runs first in its next batch. If a later leader still finds the
+     * marker, that timer or message may have crashed the earlier leader.
      *
-     * @param ifUnfinished the record that a leader of release 9e2ff4b3 stores if it finds this marker
+     * @param ifUnfinished the record that a leader running release 9e2ff4b3 stores if it finds this marker
      */
     public record Mark(long term, byte[] row, long id, Suspicion ifUnfinished) {}
 
     /**
-     * Records that a command class is paused. Release 9e2ff4b3 also uses this record for a class that it temporarily
-     * suspects of crashing leaders, and this version drops such records. That release reads a pause as a very strong
-     * suspicion, so automatic pauses are compatible with it.
+     * Records that the commands of one class are paused.
      *
-     * @param endedLeaders for a pause, a constant that says whether it was automatic or an operator's; for a suspicion,
-     *     the number of crashed leaders
+     * <p>Release 9e2ff4b3 also uses this record for a suspicion, which says that a command class may have crashed
+     * leaders. The current version discards suspicions. A pause is encoded as a suspicion with a very high crash count,
+     * so that release 9e2ff4b3 can read automatic pauses.
+     *
+     * @param endedLeaders for a pause, {@code PAUSED_AUTOMATICALLY} or {@code PAUSED_BY_OPERATOR}; for a suspicion, the
+     *     number of crashed leaders
      * @param timeMillis when the pause or the suspicion began
      */
     public record Suspicion(String commandClass, int endedLeaders, long timeMillis) {

@@ -4,9 +4,9 @@ import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine.StoredWork;
 
 /**
- * A shard's metadata row, which every log entry updates.
+ * The row that holds an entity shard's metadata. Every log entry updates this row.
  *
- * @param basis the log index of the last accepted batch
+ * @param basis the log index of the last batch of command results that the shard applied rather than rejected
  * @param receivedIndex the log index of the last received message
  * @param receivedBytes the total size of all messages ever received
  * @param received the number of messages ever received
@@ -16,9 +16,11 @@ public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, 
     public static final ShardMetadata NONE = new ShardMetadata(0, 0, 0, Progress.NONE, 0);
 
     /**
-     * Returns the size in bytes of the messages in the inbox, which determines the backpressure on senders. Messages
-     * that are blocked behind a failed message must not cause backpressure. If there are so many of them that the byte
-     * counters are inexact, the size is estimated from the average message size.
+     * Returns the total size in bytes of the messages in the inbox. This size determines the backpressure on senders.
+     *
+     * <p>Messages that are blocked behind a failed message must not cause backpressure, so they are excluded. The byte
+     * counters exclude at most {@code Progress.LINE_PREFIX} blocked messages per entity. If more are blocked, the size
+     * is estimated from the average message size.
      */
     public long inboxBytes() {
         long bytes = receivedBytes - progress.takenBytes();

@@ -11,8 +11,8 @@ import dev.coracle.entities.internal.work.UncommittedBatchState;
  */
 final class MessageFanOutLimit {
     /**
-     * The number of times that a chain of messages may double in size before it is limited. This lets one message grow
-     * to 65,536.
+     * The number of times that a chain of messages may double before it is limited. With 16 doublings, one message can
+     * fan out into 65,536 messages.
      */
     private static final int FREE_DOUBLINGS = 16;
 
@@ -24,8 +24,9 @@ final class MessageFanOutLimit {
     private MessageFanOutLimit() {}
 
     /**
-     * Records in each outgoing message how often its chain of messages has doubled in size. Returns false if the chain
-     * has grown too much, and too many messages are waiting in this shard.
+     * Stores in each of a handler's outgoing messages the number of times that its chain of messages has doubled so
+     * far. Returns false instead if the chain has doubled too often and too many messages are already waiting in this
+     * shard.
      */
     static boolean maybeExtend(TimerOrMessageJob job, OutgoingEventsAndMessages effects, UncommittedBatchState batch) {
         Letter cause = job.letter();

@@ -8,9 +8,9 @@ final class OutboxCapacityChecker {
     private OutboxCapacityChecker() {}
 
     /**
-     * Returns whether the shard has capacity for a command's events and messages. If the inbox is full, commands may
-     * not send messages, except for a command that handles a received message, since that is the only way to shrink the
-     * inbox.
+     * Returns whether the shard has capacity for a command's events and messages. While the shard's inbox is full,
+     * ordinary commands may not send messages. A command that handles a received message still may, because the inbox
+     * can shrink only if such commands run.
      */
     static boolean exists(OutgoingEventsAndMessages effects, boolean isMessage, DecidingStateMachine.Turn<?, ?> turn) {
         return effects.bytes() == 0

@@ -39,7 +39,10 @@ public final class HandlerExecutionScope implements RowSource {
         CURRENT.set(this);
     }
 
-    /** Ends the execution, and returns its first problem or null. Rethrows any storage failure. */
+    /**
+     * Ends the execution of the command or query. Returns the first problem that was recorded during the execution, or
+     * null if there was none. If reading from storage failed, rethrows that failure instead.
+     */
     @Nullable
     Problem leave() {
         CURRENT.set(null);

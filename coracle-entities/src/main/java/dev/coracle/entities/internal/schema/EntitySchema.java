@@ -72,7 +72,10 @@ public record EntitySchema<S>(
                 + "\"; add it with EntityType.tables");
     }
 
-    /** Returns all codecs whose data outlives a deployment, so that their schemas must stay compatible. */
+    /**
+     * Returns the codecs for this entity type's requests, state and tables. Their encoded data may be read by later
+     * versions of the application, so their schemas must stay compatible.
+     */
     public List<EntityValueCodec<?>> shapes() {
         List<EntityValueCodec<?>> all = new ArrayList<>(requests.shapes().toList());
         all.add(states);

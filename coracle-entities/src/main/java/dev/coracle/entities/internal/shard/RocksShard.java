@@ -66,8 +66,9 @@ final class RocksShard extends RocksDbStateMachine<Input, Answer> implements Sha
         }
 
         /**
-         * Scans a range. The lock keeps the database open, and keeps writes out of the ranges that the scan has found
-         * empty.
+         * Scans a range of keys, and writes a range deletion for each part that the scan reports as empty. The scan
+         * holds the shard's lock, so that the database cannot be closed and no row can be written into such a part
+         * before the deletion.
          */
         @Override
         public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {

@@ -113,8 +113,8 @@ public final class Backend {
     }
 
     /**
-     * Returns this member's state once the store has started. The state includes every event that has been sent to a
-     * watch.
+     * Returns a future that completes with this member's state as soon as the store has started. That state is at least
+     * as recent as every event that this member has sent to a watch.
      */
     public CompletableFuture<StoreState> startedState() {
         return machine.isReady() ? CompletableFuture.completedFuture(feed().state()) : latestState();
@@ -166,7 +166,8 @@ public final class Backend {
     }
 
     /**
-     * Runs a transaction for a lock or an election with {@link #once}, and retries it while the member is overloaded.
+     * Runs a transaction of the lock service or the election service in a client session, so that it is applied only
+     * once (see {@link #once}). Retries the transaction while the member is overloaded.
      */
     public CompletableFuture<Result.Txn> runOnce(Op.Txn txn) {
         return repeat(() -> once(new Request.Write(txn)), Backend::isOverload, deadlineNanos())

@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Call implements Executor {
     /**
-     * A response up to this size needs no memory reservation. The limits on calls and streams bound the total of such
-     * responses.
+     * The size in bytes up to which a response is sent without reserving memory for it. The total size of these small
+     * responses is still bounded, because the numbers of calls and streams are limited.
      */
     private static final int SMALL_BYTES = 4 << 10;
 
     /**
-     * The number of ticks (of about a second) after which a call is reset if its client is not reading a large
-     * response. This short timeout applies while other connections are waiting for response memory;
-     * {@code LONG_PATIENCE_TICKS} applies under less memory pressure.
+     * The number of ticks after which a call is aborted if its client is not reading a large response. A tick is about
+     * a second. This short timeout applies while other connections are waiting for memory for their responses. When
+     * memory is less scarce, {@code LONG_PATIENCE_TICKS} applies instead.
      */
     private static final int SHORT_PATIENCE_TICKS = 3;
 
@@ -55,7 +55,10 @@ public final class Call implements Executor {
      */
     private volatile @Nullable Throwable failure;
 
-    /** Whether one of the call's tasks may have been lost, so that its futures may never complete. */
+    /**
+     * Whether an error, such as running out of memory, may have prevented one of this call's tasks from running.
+     * Futures that depend on that task may then never complete.
+     */
     private volatile boolean broken;
 
     private volatile boolean followsState;
@@ -66,8 +69,9 @@ public final class Call implements Executor {
     private boolean repeatable;
 
     /**
-     * Whether the gRPC call must still be closed although it has already ended. This is the case if it ended after a
-     * response was sent, because gRPC keeps a unary response's buffer until the call is closed.
+     * Whether {@code close} must still be called on the underlying gRPC call, although that call has already ended.
+     * This is necessary if a response was sent before the end, because gRPC frees the buffer of a unary response only
+     * in {@code close}.
      */
     private boolean needsLateClose;
 
@@ -82,8 +86,9 @@ public final class Call implements Executor {
     /**
      * Creates a call.
      *
-     * @param onRoom runs on the event loop when memory has become available for a waiting response
-     * @param beforeStep runs before each task, so that tests can inject failures
+     * @param onRoom runs on the event loop when memory has become available for a response that could not be sent
+     *     earlier
+     * @param beforeStep a hook that runs before each of the call's tasks, so that tests can inject failures
      */
     Call(ServerCall<byte[], Response> grpc, Intake intake, Runnable onRoom, Runnable beforeStep) {
         this.grpc = grpc;
@@ -167,7 +172,10 @@ public final class Call implements Executor {
         grpc.request(1);
     }
 
-    /** Marks a unary call as read-only, so that it may be run again if its response has to wait for memory. */
+    /**
+     * Marks this unary call as read-only. If there is no memory for the response, the response can then be discarded,
+     * and the request can be executed again later.
+     */
     public void allowRepetition() {
         repeatable = true;
     }
@@ -179,7 +187,10 @@ public final class Call implements Executor {
         followsState = true;
     }
 
-    /** Closes this call if it waits for state changes, because the member has fallen behind. Thread-safe. */
+    /**
+     * Closes this call if it is waiting for changes to the member's state (see {@code followState}). Called when the
+     * member has fallen behind the cluster. Thread-safe.
+     */
     void endIfFollowing() {
         if (followsState) {
             execute(() -> close(Errors.BEHIND));
@@ -225,13 +236,16 @@ public final class Call implements Executor {
             grpc.sendHeaders(new Metadata());
         }
         grpc.sendMessage(response);
-        // Try to release the response's memory now, because gRPC does not call onReady after writing only a small
-        // amount of data.
+        // Try to release the response's memory reservation now. It is normally released when gRPC calls onReady, but
+        // gRPC does not do so after a small write.
         maybeReleaseRoom();
         return true;
     }
 
-    /** Releases a response's memory reservation if the client has read most of the response. */
+    /**
+     * Releases the memory that was reserved for the response being sent, if the client has already read most of that
+     * response.
+     */
     void maybeReleaseRoom() {
         if (sending && grpc.isReady()) {
             sending = false;
@@ -276,7 +290,7 @@ public final class Call implements Executor {
             close(Status.INTERNAL);
             failure = null;
         } catch (RuntimeException | Error again) {
-            // Ending the call failed. The periodic onTick() will try again.
+            // Closing the call has failed too. The next periodic onTick() will try to close it again.
             broken = true;
         }
     }
@@ -290,7 +304,10 @@ public final class Call implements Executor {
         return broken;
     }
 
-    /** Whether {@link #onTick} has anything to do. Thread-safe. */
+    /**
+     * Returns whether this call needs the periodic check in {@link #onTick}. That is the case after an error, and while
+     * the call has reserved memory or is waiting for memory. Thread-safe.
+     */
     boolean needsTicks() {
         return broken || room.isWaiting() || room.isHeld();
     }

@@ -52,7 +52,8 @@ final class Exchange extends ServerCall<byte[], Response> {
     private final HttpHeaders headers = new DefaultHttpHeaders();
     private final Future<?> timer;
 
-    // These four fields keep their initial values if the request is refused immediately.
+    // The next four fields start with placeholder values, which are never replaced if the request is refused
+    // immediately.
     private Listener<byte[]> listener = new Listener<>() {};
     private RequestBody body = new RequestBody(Messages.EMPTY, false);
     private Message responseType = Messages.EMPTY;
@@ -286,7 +287,7 @@ final class Exchange extends ServerCall<byte[], Response> {
         try {
             context.executor().execute(task);
         } catch (RejectedExecutionException e) {
-            // The server has closed, and has already ended all calls.
+            // Drop the task. The executor rejects tasks only after the server has shut down, which ends all calls.
         }
     }
 

@@ -7,7 +7,10 @@ import static dev.coracle.etcd.internal.json.Message.Type.INT64;
 import static dev.coracle.etcd.internal.json.Message.Type.STRING;
 import static dev.coracle.etcd.internal.json.Message.Type.UINT64;
 
-/** The messages of etcd's {@code rpc.proto}, {@code kv.proto}, {@code v3lock.proto} and {@code v3election.proto} that are served. */
+/**
+ * Describes the protobuf message types of the etcd API that this server implements. The types come from etcd's
+ * {@code rpc.proto}, {@code kv.proto}, {@code v3lock.proto} and {@code v3election.proto}.
+ */
 public final class Messages {
     public static final Message EMPTY = new Message();
     private static final Message HEADER = new Message()

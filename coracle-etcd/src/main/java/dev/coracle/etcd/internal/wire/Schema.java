@@ -28,7 +28,10 @@ final class Schema extends Codec<Schema.Values> {
 
     private record Field(String name, Type type) {}
 
-    /** The fields of one message, by number. Absent ones are zero or empty. */
+    /**
+     * The decoded field values of one message, indexed by field number. A field that was absent reads as zero or as
+     * empty.
+     */
     static final class Values {
         private final long[] numbers = new long[MAX_FIELD_NUMBER + 1];
         private final @Nullable ByteString[] bytes = new ByteString[MAX_FIELD_NUMBER + 1];

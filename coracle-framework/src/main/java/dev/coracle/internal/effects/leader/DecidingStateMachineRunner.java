@@ -81,18 +81,21 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
      */
     private final List<Runnable> holds = new CopyOnWriteArrayList<>();
 
-    /** Whether the state machine must be run again, because something has happened since its last batch started. */
+    /**
+     * Whether the state machine must run another batch, because new work may have arrived since its last batch started.
+     */
     private volatile boolean wanted;
 
     /**
-     * Whether the state machine's last batch was restricted, because the group was at a memory limit, was a restored
-     * copy that an operator has not released, or was being deleted.
+     * Whether the state machine was not allowed to do all of its work in its last batch. This happens if the group is
+     * at a memory limit or is being deleted. It also happens if the group is a restored copy whose effects an operator
+     * has not enabled yet.
      */
     private volatile boolean restricted;
 
     /**
-     * The last term in which this leader has applied all earlier entries. Until then, its commands would be based on
-     * stale state.
+     * The most recent term in which this member, as leader, has applied all entries of earlier terms. The state machine
+     * must not handle calls before that point in a term, because it would see stale state.
      */
     private volatile long readyTerm;
 
@@ -149,8 +152,9 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     }
 
     /**
-     * Runs the state machine again if it may now have more work. Called whenever the group's pending events, messages
-     * or timers change, and whenever it receives a message.
+     * Runs the state machine again if received messages are waiting, or if its last batch ran under a restriction that
+     * may have ended. Called whenever the group receives a message, and whenever its pending events, messages or timers
+     * change.
      */
     public void onChange() {
         if (restricted || machine.receivedBytes() > 0) {
@@ -171,8 +175,9 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     }
 
     /**
-     * Fails the call that is still running when the member has stopped, so that it is not retried on another member.
-     * The call may have caused the stop, for example by calling {@code System.exit}.
+     * Fails the call that the state machine is still running after the member has stopped. The failure is not
+     * retryable, because the call itself may have stopped the member, for example with {@code System.exit}. A retry
+     * could then stop another member too.
      */
     public void refuseUnfinishedCall() {
         calls.failRunning(
@@ -250,7 +255,8 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     private boolean maybePropose(Turn turn) {
         restricted = turn.closed || turn.isHeld() || turn.roomBytes == 0 || turn.receivedTooMuch;
         if (restricted) {
-            // Poll, because some of these restrictions can end without any change in this group.
+            // Check again after an election timeout. Some restrictions can end without any change in this group, so
+            // nothing else would wake the state machine.
             alarm.ringIn(timing.electionNanos(), this::wake);
         }
         if (turn.closed) {
@@ -278,8 +284,9 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     private void onApplied(Turn turn, List<LeaderCallQueue.Answered<R>> answers) {
         try {
             turn.handovers.forEach(Runnable::run);
-            // Complete the replies without the watchdog for blocked callbacks. No application callbacks run here, and
-            // the watchdog is a real thread, which must not interfere with a simulation.
+            // Send the responses without the usual watchdog that detects blocked callbacks. The watchdog is not needed,
+            // because no application callbacks run here. It also uses a real thread, which would interfere with a
+            // simulation.
             Burst.runUnwatched(
                     answers.size(),
                     () -> answers.forEach(each -> each.call().reply().done(each.answer())));

@@ -12,9 +12,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers messages to a group's leader, which responds with the last message that it has received from their sender.
+ * A request that delivers messages from one group to the leader of another group. The leader's response identifies the
+ * last message that its group has received from the sending group.
  *
- * @param intake performs the task on the leader; null in the sender, whose route always encodes the task
+ * @param intake handles the messages on the receiving leader. It is null on the sending side, where the request is only
+ *     encoded and never executed
  */
 public record DeliverMessagesTask(
         InterGroupMessageBatch delivery, @Nullable IncomingMessageHandler<?> intake)

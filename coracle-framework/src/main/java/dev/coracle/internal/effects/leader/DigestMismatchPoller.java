@@ -22,33 +22,42 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Polls the voters once per election timeout while the effects (events, messages and timers) that this member computed
- * differ from the digests in the log. If this member is the leader, it hands the leadership to a voter whose effects
- * match. If no voter's effects match, this member accepts its own, since the group could otherwise never carry out
- * effects again. Decisions are made on the applier thread, and the accessors are thread-safe.
+ * Resolves a digest mismatch. A mismatch means that the effects (events, messages and timers) that this member computed
+ * differ from the digests that a leader wrote to the log.
+ *
+ * <p>While there is a mismatch, this class asks the voters once per election timeout whether their effects match the
+ * digests. If this member is the leader, it transfers the leadership to a voter whose effects match. If no voter's
+ * effects match, this member accepts its own effects as correct, because otherwise no member would ever carry out
+ * effects again.
+ *
+ * <p>Decisions are made on the applier thread. The accessors are thread-safe.
  */
 public final class DigestMismatchPoller {
     /**
-     * The reason that a member reports for being unready when the effects that it computed differ from the digests in
-     * the log.
+     * The text with which a member explains that it is not ready because of a digest mismatch: the events, messages or
+     * timers that it computed differ from the digests in the log.
      */
     public static final String UNREADY =
             "its effects differ from those in the log; give it the application that the other members have, or replace it";
 
-    /** Leadership is offered only once in this many polls, because each offer interrupts the group's commands. */
+    /**
+     * The minimum number of polls between two attempts to transfer the leadership. Attempts are limited because each
+     * one interrupts the processing of the group's commands.
+     */
     private static final int POLLS_PER_OFFER = 4;
 
     /**
-     * A voter's response to {@link CallKind#AGREEMENT}, which asks whether the effects that it computed match the
-     * digests in the log.
+     * A voter's response to the {@link CallKind#AGREEMENT} request. That request asks whether the effects (events,
+     * messages and timers) that the voter computed match the digests in the log.
      *
      * @param agreesAfter the log index after which the voter's effects match all digests
      * @param withholds whether the voter currently has an unresolved mismatch
      */
     record Answer(long agreesAfter, boolean withholds) {
         /**
-         * Encodes this response. It includes an application version and an uptime, which only members of format level 8
-         * read. The uptime is always 0, because a higher value could make such a member stop itself.
+         * Encodes this response. For compatibility with older members (format level 8), the encoding also has an
+         * application version and an uptime. The uptime is always sent as 0, because a higher value could make such an
+         * older member stop itself.
          */
         byte[] encode(int applicationVersion) {
             return new ByteWriter()
@@ -66,10 +75,10 @@ public final class DigestMismatchPoller {
     }
 
     /**
-     * One round of requests to the voters.
+     * One round of asking the voters whether their effects (events, messages and timers) match the digests in the log.
      *
-     * @param participants the voters, and this member even if it is a learner
-     * @param differing the participants that are known to differ from the log
+     * @param participants the IDs of the voters, and of this member even if it is a learner
+     * @param differing the IDs of the participants whose effects are known not to match the digests
      */
     private record Poll(Mismatch mismatch, long membershipIndex, Set<Long> participants, Set<Long> differing) {}
 
@@ -82,8 +91,9 @@ public final class DigestMismatchPoller {
     private final Runnable onAccepted;
 
     /**
-     * Whether the effects of most voters also differ from the digests in the log. The leader that wrote the digests is
-     * then probably at fault, so this member stays ready.
+     * Whether most voters have a digest mismatch too: their events, messages or timers differ from the digests in the
+     * log. In that case the leader that wrote the digests is probably at fault, so this member keeps reporting that it
+     * is ready.
      */
     private volatile boolean majorityDiffers;
 
@@ -106,7 +116,10 @@ public final class DigestMismatchPoller {
         this.onAccepted = onAccepted;
     }
 
-    /** Returns the response to {@link CallKind#AGREEMENT}. */
+    /**
+     * Returns this member's encoded response to a {@link CallKind#AGREEMENT} request. The response says whether the
+     * events, messages and timers that this member computed match the digests in the log.
+     */
     public byte[] answer() {
         Mismatch mismatch = detector.mismatch();
         long agreesAfter =
@@ -136,8 +149,8 @@ public final class DigestMismatchPoller {
     }
 
     /**
-     * Starts polling the voters. Called when this member finds that the effects that it computed differ from a digest
-     * in the log.
+     * Starts asking the voters periodically whether their effects (events, messages and timers) match the digests in
+     * the log. Called when this member finds that its own effects do not match.
      */
     public void begin() {
         majorityDiffers = false;
@@ -146,8 +159,8 @@ public final class DigestMismatchPoller {
     }
 
     /**
-     * Schedules a poll of the voters. This member first applies all committed entries, so that the poll uses the
-     * current voters and the latest digest.
+     * Schedules the next round of requests to the voters. Before sending the requests, this member applies all
+     * committed entries, so that it knows the current voters and the latest digest in the log.
      */
     private void pollLater(Mismatch mismatch, long delayNanos) {
         MemberTiming timing = proposals.timing();
@@ -188,7 +201,7 @@ public final class DigestMismatchPoller {
         String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
         byte[] request = RpcCalls.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
-        // The next poll makes up for any failure.
+        // Ignore a failure of this request, because the next poll asks the voter again.
         CompletableFuture<?> unused = RpcCalls.send(caller, 0, address, CallKind.AGREEMENT, request, timeout)
                 .thenApply(RpcCalls.decoding(address, Answer::decode))
                 .thenAccept(answer -> proposals

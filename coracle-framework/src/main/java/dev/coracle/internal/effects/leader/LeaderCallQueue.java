@@ -17,11 +17,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the calls to a {@code DecidingStateMachine} whose results the leader has not proposed yet. Thread-safe.
+ * Tracks the calls to a {@code DecidingStateMachine} from their arrival until the leader proposes their results.
+ * Thread-safe.
  *
- * <p>A call is either waiting, running or answered, and the code that removes it from this queue must complete its
- * reply. A call starts only while this member is the leader, so a former leader runs at most one call. If that call
- * hangs, it is refused, and clients are told which call it is.
+ * <p>A call is in one of three states: waiting, running, or answered (it has run, and its response is stored). Code
+ * that removes a call from this queue must send that call's response or failure.
+ *
+ * <p>A call starts only while this member is the leader. After a loss of leadership, at most one call is therefore
+ * still running. If that call hangs, it is failed, and clients are told which call it was.
  */
 final class LeaderCallQueue<R extends @Nullable Object> {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -90,8 +93,8 @@ final class LeaderCallQueue<R extends @Nullable Object> {
     }
 
     /**
-     * Marks the next waiting call as running, and returns it. Returns null if there is none, or if the given term has
-     * ended.
+     * Marks the next waiting call as running, and returns it. Returns null if no call is waiting, or if this member is
+     * no longer the leader in {@code turnTerm}.
      */
     synchronized @Nullable Waiting<R> begin(long turnTerm) {
         Check.that(running == null, "a call was neither answered nor refused");
@@ -103,7 +106,10 @@ final class LeaderCallQueue<R extends @Nullable Object> {
         return running;
     }
 
-    /** Stores the response to the running call until the batch ends, or fails the call if the term has ended. */
+    /**
+     * Stores the response to the running call until the current batch of calls ends. Fails the call instead if this
+     * member is no longer the leader in {@code turnTerm}.
+     */
     void answer(Waiting<R> call, R answer, long turnTerm) {
         Failure failure;
         synchronized (this) {
@@ -130,8 +136,9 @@ final class LeaderCallQueue<R extends @Nullable Object> {
     }
 
     /**
-     * Ends a batch and returns its answered calls. Returns null if its term has ended: the callers were then told that
-     * nothing was applied, so the batch must not be proposed.
+     * Ends the current batch of calls, and returns the calls with their responses. Returns null if this member is no
+     * longer the leader in {@code turnTerm}. In that case the batch must not be proposed, because its callers have
+     * already been told that their calls had no effect.
      */
     synchronized @Nullable List<Answered<R>> endTurn(long turnTerm) {
         Check.that(running == null, "a call was neither answered nor refused");

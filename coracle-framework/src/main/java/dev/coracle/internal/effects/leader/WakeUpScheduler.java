@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 /** Wakes the leader's worker at or before a given wall-clock time. Thread-safe. */
 final class WakeUpScheduler {
     /**
-     * The maximum sleep time. It bounds the delay when the clock is set forward, and the number of wake-ups that are
-     * queued on the worker.
+     * The maximum delay of a scheduled wake-up. This cap limits how late a wake-up can be after the wall clock is set
+     * forward. It also limits the number of wake-ups that can pile up in the worker's queue.
      */
     private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
@@ -29,8 +29,8 @@ final class WakeUpScheduler {
     }
 
     /**
-     * Schedules a wake-up, unless an earlier one is already scheduled. Because later requests are dropped, the woken
-     * task must call this method again if it needs another wake-up.
+     * Schedules {@code wake} to run after a delay. Does nothing if an earlier wake-up is already scheduled. Since a
+     * request can be dropped in this way, {@code wake} must schedule the next wake-up itself whenever it runs.
      */
     synchronized void ringIn(long delayNanos, Runnable wake) {
         long atNanos = timing.nanoTime() + delayNanos;

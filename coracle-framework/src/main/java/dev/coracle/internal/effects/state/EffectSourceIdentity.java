@@ -5,18 +5,20 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * Identifies a group to the receivers of its effects.
+ * Identifies a group as the source of its effects (events and messages), so that receivers can tell sources apart.
  *
- * @param identity a random number, which is never 0 once the group has logged {@link EffectLogEntry.Begin}
- * @param group the name under which the group got that identity; empty for a standalone {@code Raft}
- * @param active whether the group's commands have effects; otherwise the group only receives messages
+ * @param identity a random number that identifies the group. It is nonzero once the group has logged
+ *     {@link EffectLogEntry.Begin}
+ * @param group the name that the group had when the number was chosen; empty for a standalone {@code Raft}
+ * @param active true if the group's commands can have effects, and false if the group only receives messages
  * @param publishingCluster the ID of the cluster that may publish the group's events; a restored cluster has a
  *     different ID
  */
 public record EffectSourceIdentity(long identity, String group, boolean active, long publishingCluster) {
     /**
-     * The {@link #publishingCluster} of a group that was restored under another name, until an operator allows it to
-     * carry out its effects. No cluster has this ID.
+     * A special value of {@link #publishingCluster} that is not the ID of any cluster. It marks a group that was
+     * restored under another name. The group's events, messages and timers are suspended until an operator enables
+     * them.
      */
     public static final long HELD_COPY = 0;
 
@@ -27,8 +29,8 @@ public record EffectSourceIdentity(long identity, String group, boolean active, 
     }
 
     /**
-     * Returns whether the group has an identity under the given name. A copy that was restored under another name has
-     * none at first.
+     * Returns whether the group has been assigned its source ID, and had the given name at that time. This is initially
+     * false for a group that was restored under another name.
      */
     public boolean hasBegunAs(String name) {
         return hasBegun() && group.equals(name);

@@ -15,14 +15,21 @@ import org.jspecify.annotations.Nullable;
 /** The pending events and messages of a group. Not thread-safe. */
 final class GroupOutboxRegistry {
     /**
-     * The outboxes by address. An empty outbox for a group is kept, because the next message must name its predecessor.
+     * The outboxes, keyed by destination. The outbox for a group is kept even when it is empty. It remembers the ID of
+     * the last message, which is sent along with the next message so that the recipient can detect lost messages.
      */
     private final NavigableMap<OutboxAddress, OutboxQueue> outboxes = new TreeMap<>();
 
-    /** The number of shards of each resolved recipient; 0 for a single group. */
+    /**
+     * The number of shards of each recipient, by recipient name. The number is 0 if the recipient is a single group. A
+     * recipient is absent until it has been looked up (resolved).
+     */
     private final NavigableMap<String, Integer> shards = new TreeMap<>();
 
-    /** The bindings by recipient name. Only resolved recipients have a binding. */
+    /**
+     * Maps a recipient's name to the group that the name was found to refer to. A name is absent until it has been
+     * looked up (resolved).
+     */
     final NavigableMap<String, RecipientNameBinding> bindings = new TreeMap<>();
 
     /** The total size of all outboxes. */
@@ -54,7 +61,10 @@ final class GroupOutboxRegistry {
         return outbox == null ? 0 : outbox.size();
     }
 
-    /** Returns the number of pending messages to one shard, or to all shards of the recipient if there is no key. */
+    /**
+     * Returns the number of pending messages to the recipient's shard for {@code keyHash}. If {@code keyHash} is
+     * negative, returns the total for all of the recipient's shards.
+     */
     long backlog(String recipient, long keyHash) {
         int count = shards.getOrDefault(recipient, 0);
         return keyHash >= 0 || count == 0
@@ -82,8 +92,9 @@ final class GroupOutboxRegistry {
     }
 
     /**
-     * Applies an operator's acceptance of a message gap, so that delivery resumes. Does nothing if the gap has changed
-     * since, or if the recipient is no longer known.
+     * Resumes delivery to a recipient after an operator has accepted a message gap. A gap means that this group and the
+     * recipient disagree on which message was delivered last. Does nothing if the gap has changed since the operator
+     * saw it, or if the recipient is no longer known.
      */
     void closeGap(EffectLogEntry.CloseGap gap) {
         OutboxAddress address = OutboxAddress.ofGroup(gap.group());
@@ -97,8 +108,8 @@ final class GroupOutboxRegistry {
     }
 
     /**
-     * Records a recipient's number of shards, unless it is already known, and moves the waiting messages to the
-     * outboxes of their shards.
+     * Records how many shards a recipient has, unless that number is already known. Then moves each message that was
+     * waiting for this information to the outbox of its shard.
      */
     void resolve(String recipient, int count) {
         shards.putIfAbsent(recipient, count);
@@ -110,7 +121,7 @@ final class GroupOutboxRegistry {
         }
     }
 
-    /** Returns the number of shards of each resolved recipient. */
+    /** Returns the number of shards of each recipient that has been looked up so far, by recipient name. */
     Map<String, Integer> recipients() {
         return shards;
     }
@@ -126,7 +137,11 @@ final class GroupOutboxRegistry {
         }
     }
 
-    /** Removes and returns the messages that an {@link EffectLogEntry.Abandon} covers. */
+    /**
+     * Applies an {@link EffectLogEntry.Abandon} entry, which gives up on a recipient. Removes and returns the
+     * undelivered messages to that recipient. If the recipient was never looked up, messages after {@code last} are
+     * kept. Does nothing if the recipient's name is no longer bound to {@code expected}.
+     */
     List<PendingEffect> abandon(String recipient, RecipientNameBinding expected, EffectId last) {
         List<PendingEffect> removed = new ArrayList<>();
         if (!bindingOf(recipient).equals(expected)) {

@@ -8,11 +8,12 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The last messages that a group has sent and received, for finding gaps.
+ * The IDs of the last messages that a group has sent to and received from other groups. Comparing these IDs between
+ * groups reveals lost messages.
  *
- * @param identity the group's identity; 0 if its effects have not begun
- * @param delivered the last acknowledged message to each group
- * @param received the last message from each sender, by the sender's identity
+ * @param identity the random number that identifies the group as a sender, or 0 if it has none yet
+ * @param delivered the ID of the last acknowledged message to each group, by group name
+ * @param received the ID of the last message from each sender, by the number that identifies the sender
  */
 public record MessageDeliveryPositions(long identity, Map<String, EffectId> delivered, Map<Long, EffectId> received) {
     public void write(ByteWriter out) {

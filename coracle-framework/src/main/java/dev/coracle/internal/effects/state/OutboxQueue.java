@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The effects for one {@link OutboxAddress} that have not been acknowledged. Not thread-safe. */
+/**
+ * The queue of events or messages for one destination ({@link OutboxAddress}). An item stays in the queue until the
+ * destination has acknowledged it. Not thread-safe.
+ */
 final class OutboxQueue {
     /**
      * The items. From {@link #first} on, their IDs are ascending and greater than {@link #acknowledged}. Earlier slots
@@ -20,12 +23,15 @@ final class OutboxQueue {
     private int first;
     private long bytes;
 
-    /** The ID of the newest item that was removed. The next message names it as its predecessor. */
+    /**
+     * The ID of the last item that was acknowledged and removed. This ID is sent along with the next message, so that
+     * the recipient can detect lost messages.
+     */
     private EffectId acknowledged = EffectId.NONE;
 
     /**
-     * Whether an operator has accepted a gap, so that the recipient must accept the next message regardless of which
-     * one it received last.
+     * Whether an operator has accepted that messages to the recipient may have been lost. If so, the recipient must
+     * accept the next message, even if that message does not follow the last one that it received.
      */
     private boolean acceptsGap;
 
@@ -51,7 +57,10 @@ final class OutboxQueue {
         bytes += item.bytes();
     }
 
-    /** Returns the ID of the effect that precedes the given position. */
+    /**
+     * Returns the ID of the item just before the given position in the queue. For position 0, returns the ID of the
+     * last acknowledged item.
+     */
     EffectId before(int place) {
         return place == 0 ? acknowledged : get(place - 1).id();
     }
@@ -87,14 +96,20 @@ final class OutboxQueue {
     }
 
     /**
-     * Returns the ID of the last item that is not later than the given ID, or of the last acknowledged item if that is
-     * later. If the argument is the last ID that a receiver has received, a different result reveals a gap.
+     * Returns the highest ID of a pending item that is at most {@code id}. If there is no such item, returns the ID of
+     * the last acknowledged item.
+     *
+     * <p>This is used to detect lost messages. Given the last ID that the recipient has received, the result equals
+     * that ID unless there is a gap.
      */
     EffectId lastUpTo(EffectId id) {
         return before(placeAfter(id));
     }
 
-    /** Makes the given ID the predecessor of the next item. No pending item may precede that ID. */
+    /**
+     * Sets the ID of the last acknowledged item, so that the next item is sent as the successor of {@code id}. All
+     * pending items must have higher IDs.
+     */
     void continueAfter(EffectId id) {
         Check.that(placeAfter(id) == 0, "an effect before entry %d is pending", id.index());
         acknowledged = id;

@@ -24,12 +24,15 @@ record GroupLeaderTaskSender(
     private static final int MAX_OPEN = 64;
 
     /**
-     * The time limit of one task in election timeouts, so that a leaderless group does not use up the time of the
-     * others.
+     * The time limit for one task, in election timeouts. Without this limit, a task for a group with no leader could
+     * use up the time that is available for the tasks of all groups.
      */
     private static final int MAX_ELECTION_TIMEOUTS = 5;
 
-    /** A task for a group's leader, with the callbacks that receive its outcome on the worker. */
+    /**
+     * A task to send to a group's leader, with callbacks for its response and its failure. The callbacks run on the
+     * root group's worker thread.
+     */
     record Request<T>(
             CatalogueGroupRecord group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
 
@@ -80,7 +83,7 @@ record GroupLeaderTaskSender(
             new RetryingRequest<>(route, request.task, deadlineNanos, reply).begin();
         } else if (editor.state().group(request.group.name()) != null
                 && deadlineNanos - editor.timing().nanoTime() > 0) {
-            // Retry shortly: this host has not processed the group's creation yet.
+            // The group exists, but this host has not set up a route to it yet. Retry shortly.
             editor.schedule(
                     () -> send(request, deadlineNanos, reply), editor.timing().tickNanos() / 10);
         } else {

@@ -43,7 +43,9 @@ public final class RestorePlanner {
     }
 
     /**
-     * Plans a restore and reserves its replica keys. The plan declares all names, with the traits of this host's types.
+     * Plans the restore of groups from a backup, and reserves a replica key (a unique replica number) in the catalogue
+     * for each group. The plan includes the group declarations of the request, whose traits are taken from the group
+     * types on this host.
      */
     public void plan(RestoreStep.Request request, long deadlineNanos, Reply<Found> caller) {
         Reply<Found> reply = editor.bounded(deadlineNanos, caller);
@@ -86,8 +88,8 @@ public final class RestorePlanner {
                 long host = planner.placeNow(group, declared.traits().type(), replicas)
                         .assignment()
                         .leader();
-                // The new replica key also serves as the upper half of the member ID. That ID is unused, because every
-                // replica that was ever added to a group consumed a key.
+                // The replica's key, which is a unique number, also becomes the upper 32 bits of its member ID. No
+                // earlier member can have had that ID, because every replica that is added to a group gets a new key.
                 long key = state.nextKey() + foundings.size();
                 foundings.put(
                         group,
@@ -127,8 +129,8 @@ public final class RestorePlanner {
     }
 
     /**
-     * Checks that a group's unreachable replicas cannot form a majority. They would not learn that the restore has
-     * replaced them, and could otherwise keep the old group running.
+     * Checks that a group's unreachable replicas are too few to form a majority. Unreachable replicas do not learn that
+     * a restore has replaced the group. If they formed a majority, they could keep the old group running.
      */
     private static void requireReachable(CatalogueGroupRecord row, HostPlacementInfoSet answers) {
         List<Long> silent =

@@ -33,10 +33,13 @@ final class MembershipPlanExecutor {
     private final World.Worker worker;
     private final MemberTiming timing;
 
-    /** Whether this replica was the last known leader. */
+    /** Whether this replica was the group's leader when leadership was last reported. */
     private boolean leading;
 
-    /** Whether a change, or the backoff after a failed one, is in progress. The plan is checked again afterward. */
+    /**
+     * Whether a membership change is in progress, or this executor is backing off after a failed change. When either
+     * ends, the executor checks whether another change is needed.
+     */
     private boolean busy;
 
     /**
@@ -45,7 +48,10 @@ final class MembershipPlanExecutor {
      */
     private int failures;
 
-    /** The reason why the last change failed, or null if no change is left to make. */
+    /**
+     * The reason why the most recent failed membership change failed, or null if none has failed. Reset to null once no
+     * further change is needed.
+     */
     private volatile @Nullable String failure;
 
     MembershipPlanExecutor(
@@ -69,8 +75,8 @@ final class MembershipPlanExecutor {
     }
 
     /**
-     * Starts the next membership change if one is needed. Called when the row, the members or the leader may have
-     * changed.
+     * Starts the next membership change if one is needed. Called whenever the group's catalogue record, its members or
+     * its leader may have changed.
      */
     void check(LeaderTaskContext local) {
         if (busy) {
@@ -96,8 +102,8 @@ final class MembershipPlanExecutor {
     }
 
     /**
-     * Makes one membership change. The plan is computed again first, because only at this point is the leader certain
-     * to have applied the changes of earlier leaders.
+     * Makes one membership change. This method computes the plan again, because the plan from {@code check} may be
+     * outdated. Only now is this leader certain to have applied all membership changes of earlier leaders.
      */
     private void change(
             LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
@@ -128,8 +134,9 @@ final class MembershipPlanExecutor {
     }
 
     /**
-     * Runs {@code next} once the target replica of a move has shown that it keeps up with the log. This avoids removing
-     * a healthy source replica if the target has failed since its promotion.
+     * Runs {@code next} once the new replica of a replica move has applied the log up to the current commit index. The
+     * new replica may have failed since it was promoted to voter. This check prevents the healthy old replica from
+     * being removed in that case.
      */
     private void afterProof(
             LeaderTaskContext local,
@@ -158,7 +165,8 @@ final class MembershipPlanExecutor {
 
     private void onFailure(LeaderTaskContext local, Failure reason) {
         failure = reason.text();
-        // Start with a short backoff, since early failures are mostly conflicts with a promotion.
+        // Back off exponentially, starting with one tick. The first failures are usually just conflicts with a
+        // learner's promotion to voter.
         long delayNanos = timing.tickNanos() << Math.min(failures++, 4);
         worker.schedule(() -> resume(local), delayNanos);
     }

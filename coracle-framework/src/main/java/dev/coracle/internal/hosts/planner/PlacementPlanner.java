@@ -118,8 +118,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns whether a replica that needs a host did not fit in some host's heap. Taking snapshots may lower the
-     * estimated sizes.
+     * Returns whether planning has rejected a host because a replica would not fit in the host's heap. If so, planning
+     * again may succeed after the groups have taken snapshots, which can lower the replicas' estimated sizes.
      */
     public boolean lacksHeap() {
         return lacksHeap;
@@ -155,11 +155,11 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Chooses the hosts for a group that is created or restored at run time. A majority of its replicas must go to
-     * hosts that can take them now. The others may go to hosts that are unreachable.
+     * Chooses the hosts for a group that is created or restored at run time. A majority of the group's replicas must be
+     * placed on hosts that can start them immediately. The remaining replicas may be placed on unreachable hosts.
      *
-     * @param replicas the number of replicas, or 0 for one on every voting host, in which case only the result's leader
-     *     is used
+     * @param replicas the number of replicas, or 0 for a replica on every voting host. With 0, the caller uses only the
+     *     leader from the result
      * @throws IllegalArgumentException if too few hosts can take the group
      */
     public GroupHostLayout placeNow(String group, String type, int replicas) {
@@ -192,9 +192,9 @@ public final class PlacementPlanner {
                 throw tooFewHosts(name, type);
             }
             long leader = loads.bestLeader(hosts);
-            // Place the remaining replicas on hosts that are unreachable or lack the group type. They start to vote as
-            // soon as those hosts run with the type. With only two replicas, a group would not survive the loss of one
-            // disk.
+            // Place the remaining replicas on hosts that are currently unreachable or lack the group type. Each such
+            // replica starts to vote once its host is running and has the type. This is safer than omitting the
+            // replicas, because a group with only two replicas cannot survive the loss of one disk.
             state.hosts().stream()
                     .filter(host -> survey.mayTakeLater(host, type) && !loads.isFull(host))
                     .sorted(Comparator.comparing(survey::answers).thenComparing(loads.emptiestFirst(type)))
@@ -308,8 +308,9 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Plans the next step for every group, and undoes the moves in {@code failed}, which maps group IDs to failure
-     * reasons.
+     * Plans the next placement step for every group. The plan also undoes the replica moves that have failed.
+     *
+     * @param failed the reason for each failed move, by group ID
      */
     public PlacementPlan plan(Map<Long, String> failed) {
         Map<String, Optional<Integer>> agreed = new HashMap<>();
@@ -330,8 +331,9 @@ public final class PlacementPlanner {
                 reasons.put(row.name(), failed.getOrDefault(row.id(), whyGone(row.target())));
                 undo(row);
             } else {
-                // Drop the hosts that have left the cluster since the move began. The move could not finish otherwise,
-                // because it waits for every replica that is to stay in the group.
+                // A move is in progress. Remove any hosts that have left the cluster since it began from the group's
+                // layout. A move waits for every replica that is to stay in the group, so a departed host would block
+                // it forever.
                 add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
             }
         }
@@ -348,9 +350,9 @@ public final class PlacementPlanner {
     // ---- the number of replicas
 
     /**
-     * Returns whether a replica move is stuck because its group has no leader. Returns false if all of the group's
-     * replicas are running, since an election is then under way. Also returns false for a group with too few replicas,
-     * which {@link #mend} reports.
+     * Returns whether a group's replica move is stuck because the group has no leader. A move is not considered stuck
+     * if all of the group's replicas are running, because they will soon elect a leader. The result is also false for a
+     * group that lacks replicas, because {@link #mend} reports that problem instead.
      */
     private boolean isMovedWithoutLeader(CatalogueGroupRecord row, int replicas) {
         return row.assignment() != null
@@ -376,8 +378,9 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Extends a list of hosts to the wanted replica count with non-voting hosts that still run a replica of the group.
-     * Such a replica is thus kept until it can be replaced, and a replica on a lost host is removed instead.
+     * Pads a list of hosts to the given number of replicas. The added hosts are non-voting hosts that still run a
+     * replica of the group. As a result, a running replica is kept until it can be replaced, while a replica on a lost
+     * host is removed.
      */
     private List<Long> filledUp(List<Long> hosts, CatalogueGroupRecord row, int replicas) {
         Stream<Long> running = row.replicas().stream()
@@ -393,14 +396,16 @@ public final class PlacementPlanner {
         List<Long> hosts = Stream.concat(
                         row.hosts(false).stream().filter(host -> host != row.target()),
 
-                        // Prefer hosts to which no move has failed, because the leaving replicas may include the target
-                        // of an earlier failed move.
+                        // Take back replicas that were being removed. Prefer those on hosts to which no move has
+                        // failed, because a replica may be leaving precisely because an earlier move to its host
+                        // failed.
                         row.hosts(true).stream()
                                 .filter(host -> mayKeep(host, row))
                                 .sorted(Comparator.comparingInt(host -> failures.rank(row, host))))
                 .limit(replicas)
                 .toList();
-        // Keep a group's only replica on its host, even one that is being drained, until there is another target.
+        // If no host is left, keep the group's replica where it is, even on a host that is being drained. It stays
+        // there until another host can take it.
         add(row, hosts.isEmpty() ? row.hosts(true) : hosts, replicas, 0);
     }
 
@@ -426,8 +431,8 @@ public final class PlacementPlanner {
                         + " replicas on hosts that can keep them: "
                         + (hasLeader ? refusals(hosts, host -> hindrance(row, host)) : whyNoLeader(row)));
             }
-            // If there is no target and all of the group's hosts are voters, keep the replicas where they are. A host
-            // may lack the group type temporarily during an upgrade.
+            // If no host can take a new replica, and all of the group's current hosts are voters, leave the replicas
+            // where they are. One of those hosts may lack the group type only temporarily, during an upgrade.
             List<Long> next = target.isEmpty() && state.hosts().containsAll(row.hosts())
                     ? row.hosts(false)
                     : filledUp(target.map(host -> with(hosts, host)).orElse(hosts), row, replicas);
@@ -453,8 +458,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Returns the hosts to keep when a group has too many replicas. If too few of its replicas are running, all hosts
-     * are kept.
+     * Chooses which hosts keep their replicas when a group has more than {@code replicas} replicas. If fewer than that
+     * number are running, returns all of the given hosts.
      */
     private List<Long> withoutSurplus(CatalogueGroupRecord row, List<Long> hosts, int replicas) {
         List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
@@ -497,7 +502,10 @@ public final class PlacementPlanner {
         return Objects.requireNonNull(row.assignment()).replicas();
     }
 
-    /** Returns how much a move would change a group's {@link HostLoadRanking#zoneExcess}. */
+    /**
+     * Returns the change in a group's {@link HostLoadRanking#zoneExcess} if its replica moved from one host to another.
+     * A negative result means that the move would spread the replicas better over the zones.
+     */
     private int zoneCost(CatalogueGroupRecord row, long from, long to) {
         List<Long> hosts = row.hosts(false);
         return loads.zoneExcess(with(without(hosts, from), to), replicasOf(row))
@@ -556,8 +564,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Adds an explanation to the plan for each group that should move to a host, but cannot because a move there has
-     * failed recently.
+     * Adds a note to the plan for each group that is blocked by a recently failed move. Such a group should move a
+     * replica to a certain host, but must wait because its last move to that host failed.
      */
     private void noteBarredMoves(String type, List<CatalogueGroupRecord> rows) {
         for (long to : takers(type)) {
@@ -630,7 +638,10 @@ public final class PlacementPlanner {
         add(row, with(without(row.hosts(false), from), to), replicasOf(row), to);
     }
 
-    /** Adds a step unless the group already has that layout or would have no host. Returns whether a step was added. */
+    /**
+     * Adds a step to the plan that assigns a group to the given hosts. Does nothing if the list of hosts is empty, or
+     * if the step would not change the group's placement. Returns whether a step was added.
+     */
     private boolean add(CatalogueGroupRecord row, List<Long> hosts, int replicas, long target) {
         long leader = row.leaderHost();
         return !hosts.isEmpty()
@@ -638,8 +649,9 @@ public final class PlacementPlanner {
     }
 
     private boolean add(CatalogueGroupRecord row, List<Long> hosts, int replicas, long target, long leader) {
-        // A replica on a non-voting host still counts toward the group's minimum number of voters until that host is
-        // removed. The exception is an unreachable host whose replica already has a replacement.
+        // Count the replicas on non-voting hosts. They still count toward the group's minimum number of voters until
+        // their hosts are removed from the cluster. A replica is not counted if its host is unreachable and a
+        // replacement has already been chosen.
         long waiting = row.replicas().stream()
                 .map(CatalogueReplicaRecord::host)
                 .filter(host -> survey.members().contains(host)

@@ -4,8 +4,8 @@ import dev.coracle.World;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 
 /**
- * Measures a host's heap. Only {@link #isFull} excludes garbage, so it is the only method on which a decision to refuse
- * a replica may be based. Thread-safe.
+ * Measures a host's heap usage. Only {@link #isFull} may be used to decide whether to refuse a replica, because the
+ * other measurements include garbage. Thread-safe.
  */
 public record HeapGauge(World.Threads threads) {
     /**

@@ -22,8 +22,8 @@ import java.util.random.RandomGenerator;
 /**
  * The services that a host provides to one of its replicas.
  *
- * @param root the root group's context, which provides what all groups share
- * @param assembled supplies the membership protocol once the replica is assembled
+ * @param root the context of the host's root group, which provides the services that all groups on the host share
+ * @param assembled supplies the replica's membership protocol, which exists only after the replica has been constructed
  * @param network the group's view of the host's network
  */
 record ReplicaContext(

@@ -23,7 +23,10 @@ public final class DeclaredGroupCreator {
     private final AssignedGroupCreationPlanner assignments;
     private final MemberResources resources;
 
-    /** A random seed for the groups' cluster IDs, so that those differ between clusters. */
+    /**
+     * The random seed from which the cluster IDs of new groups are derived. It ensures that groups in different
+     * clusters get different IDs.
+     */
     private final long seed;
 
     private final List<GroupDeclarationProposer> declarers = new CopyOnWriteArrayList<>();
@@ -45,10 +48,12 @@ public final class DeclaredGroupCreator {
     }
 
     /**
-     * Creates the declared groups that do not exist yet. If all exist, no other host is contacted.
+     * Creates those of the declared groups that do not exist yet. If all of the groups already exist, no other host is
+     * contacted.
      *
-     * @return a future that completes with {@link GroupCatalogue#ACCEPTED} once this host has seen them all, or with the
-     *     reason why they were refused; it fails only if the root group stops
+     * @return a future that completes with {@link GroupCatalogue#ACCEPTED} once all of the groups are in this host's
+     *     catalogue. If the declarations are refused, it completes with the reason. It fails only if the root group
+     *     stops
      */
     public CompletableFuture<String> declare(List<GroupDeclaration> declarations) {
         Map<Boolean, List<GroupDeclaration>> assigned = declarations.stream()
@@ -84,18 +89,23 @@ public final class DeclaredGroupCreator {
         return declarer.outcome().whenComplete((result, failure) -> declarers.remove(declarer));
     }
 
-    /** Returns a future that completes when any pending declaration has to wait for other hosts. */
+    /** Returns a future that completes as soon as the creation of any declared group has to wait for other hosts. */
     public CompletableFuture<?> blocked() {
         return CompletableFuture.anyOf(
                 declarers.stream().map(GroupDeclarationProposer::blocked).toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Returns whether declared groups of a type are waiting for more hosts to have that type. */
+    /**
+     * Returns whether declared groups of the given type cannot be created yet, because too few hosts support that type.
+     */
     public boolean othersLack(String type) {
         return declarers.stream().anyMatch(declarer -> declarer.othersLack(type));
     }
 
-    /** Passes a catalogue state to the pending declarations, after the host has acted on it. */
+    /**
+     * Notifies the pending group declarations of a new state of the catalogue of groups. Called after the host has
+     * itself processed that state.
+     */
     void onState(CatalogueState current) {
         state = current;
         declarers.forEach(declarer -> declarer.onState(current));

@@ -20,7 +20,8 @@ import java.util.function.Supplier;
 
 /**
  * Handles operators' requests to start, cancel or pause replica moves. A request that changes nothing writes no log
- * entry, and so does not raise the format level. Thread-safe.
+ * entry. It therefore does not raise the format level, the minimum data format version that the hosts must support.
+ * Thread-safe.
  */
 public final class MoveRequestHandler {
     private static final String CANCELLED = "an operator has cancelled it";
@@ -48,7 +49,10 @@ public final class MoveRequestHandler {
         rearrange(group, (planner, row) -> planner.move(row, from, to), "an operator has asked for it", reply);
     }
 
-    /** Cancels a group's move, and replies once the target is marked as leaving. */
+    /**
+     * Cancels a group's replica move. Replies once the catalogue marks the new replica, on the move's target host, for
+     * removal.
+     */
     public void cancel(String group, Reply<VoidResult> reply) {
         rearrange(
                 group,
@@ -111,7 +115,10 @@ public final class MoveRequestHandler {
         }
     }
 
-    /** Collects the hosts' profiles and calls {@code decide}, which can refuse the request by throwing an exception. */
+    /**
+     * Collects placement information from all hosts, and passes it to {@code decide} together with a planner. If
+     * {@code decide} throws an exception, the operator's request is refused.
+     */
     private void plan(
             Supplier<CatalogueState> state, Reply<?> reply, BiConsumer<PlacementPlanner, HostPlacementInfoSet> decide) {
         long retryNanos = Math.min(2 * timing.electionNanos(), timing.requestNanos() / 4);
@@ -119,9 +126,9 @@ public final class MoveRequestHandler {
     }
 
     /**
-     * Collects the hosts' profiles and decides on the request, retrying for a while if a replica seems too large for a
-     * host's heap. A retry can succeed because the hosts take snapshots in the meantime, which lowers size estimates
-     * that long logs have inflated.
+     * Collects placement information from all hosts, and passes it to {@code decide}. If {@code decide} fails because a
+     * replica seems too large for a host's heap, retries until {@code retryUntilNanos}. A long log inflates a replica's
+     * estimated size, so a retry can succeed after the hosts have taken snapshots.
      */
     private void plan(
             Supplier<CatalogueState> state,

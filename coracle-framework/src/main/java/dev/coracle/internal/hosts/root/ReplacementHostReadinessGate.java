@@ -21,11 +21,14 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Keeps a newly joined host unready until all groups have replaced the replicas that they had on lost hosts, even if
- * the replacements go to other hosts. The wait is recorded in the data directory, so that it continues after a restart.
+ * Keeps a newly joined host from reporting that it is ready while any group still has to replace a replica on a lost
+ * host. This applies even if the replacement replicas are placed on other hosts. The wait is recorded in the data
+ * directory, so that it continues after a restart.
  *
- * <p>A group is ignored after a while if it has no working leader although all its remaining hosts respond, because
- * such a group cannot replace a replica. Runs on the root group's worker, except for {@link #unreadyReason}.
+ * <p>A group may have no working leader even though all of its remaining hosts respond. Such a group cannot replace a
+ * replica, so this class stops waiting for it after a while.
+ *
+ * <p>All methods run on the root group's worker thread, except {@link #unreadyReason}.
  */
 public final class ReplacementHostReadinessGate {
 
@@ -82,7 +85,7 @@ public final class ReplacementHostReadinessGate {
         return replaced != 0 || !membership.get().table().removed().isEmpty();
     }
 
-    /** Polls the other hosts until all groups have replaced their replicas on lost hosts. */
+    /** Polls the other hosts until every group has replaced the replicas that it had on lost hosts. */
     public void watch() {
         if (directory.member().state() == ClusterIdentityFile.State.JOINING || awaitsVote()) {
             resources.worker.schedule(this::watch, resources.timing.tickNanos());
@@ -128,8 +131,9 @@ public final class ReplacementHostReadinessGate {
 
     private static boolean isWhole(
             CatalogueGroupRecord row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
-        // The catalogue lists a lost replica until its group has completely removed it. If none is listed, the group's
-        // configuration, even a joint one, no longer needs a lost host.
+        // The catalogue keeps listing a lost host for a group until the group has completely removed that host's
+        // replica. So if no lost host is listed, the group's Raft configuration does not depend on one, even if it is a
+        // joint configuration.
         boolean listsLostHost = !remaining.containsAll(row.hosts());
         List<List<Long>> views = reports.entrySet().stream()
                 .filter(each -> each.getValue().status().leader() != 0
@@ -138,8 +142,9 @@ public final class ReplacementHostReadinessGate {
                 .toList();
         ReplicaAssignment assignment = row.assignment();
         if (assignment == null) {
-            // A group that runs on every host removes its lost voter only when all hosts vote, which never happens if a
-            // host lacks the group's type. So also accept a group that can already survive another failure.
+            // This group runs on every host. It removes a lost voter only after all hosts have become voters in the
+            // group. That never happens if some host lacks the group's type. To avoid waiting forever, also treat the
+            // group as repaired if it can already survive another failure.
             return !listsLostHost
                     || votingHosts < FEWEST_VOTERS_WITH_A_SPARE
                     || (!views.isEmpty()
@@ -166,8 +171,8 @@ public final class ReplacementHostReadinessGate {
         CatalogueGroupRecord row =
                 awaited.stream().filter(each -> each.target() != 0).findFirst().orElse(awaited.get(0));
         String name = '"' + row.name() + '"';
-        // Keep this prefix. When the `can-stop` command sees it, it evaluates each group instead of treating the whole
-        // host as unready.
+        // Do not change the prefix of this message. The `can-stop` command recognizes the prefix, and then checks each
+        // group separately instead of treating the whole host as unready.
         String lack = Phrase.REPLICA.words() + name + ", or one on another host, must first replace a lost one"
                 + (awaited.size() > 1 ? ", as in " + (awaited.size() - 1) + " more groups" : "") + ": ";
         String otherwise = "`cluster groups` and `cluster placement` show what it waits for";
