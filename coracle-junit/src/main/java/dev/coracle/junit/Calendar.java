@@ -32,8 +32,8 @@ final class Calendar implements Clock {
     }
 
     /**
-     * Advances the wall clock, and waits until all timers that are now due in the given groups have fired. It polls
-     * each group's status, which also makes the group's leader notice the new time.
+     * Advances the wall clock, and waits until the given groups have fired all timers that have become due. This method
+     * waits by polling each group's status. The status request also makes the group's leader read the clock again.
      */
     void advance(Duration duration, List<? extends Raft<?, ?, ?>> groups) {
         if (duration.isNegative()) {

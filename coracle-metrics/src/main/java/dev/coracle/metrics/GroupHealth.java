@@ -198,8 +198,8 @@ final class GroupHealth {
                                     ? status.unreadyReason()
                                     : String.join(". ", status.warnings()));
             boolean inTransit = move != null && !voters.contains(host) && status.state() != GroupStatus.State.STOPPED;
-            // A replica whose only warning is that it awaits promotion to voter is also treated as the target of a
-            // move, because a short move may not appear in the placement status.
+            // Also suppress the warning of a new replica that is merely waiting to be promoted to voter. That replica
+            // is taken to be the target of a move, since a move can be too brief to appear in the placement status.
             boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
             if (!text.isEmpty() && !inTransit && !arrives) {
                 notes.add("node " + host + ": " + text);

@@ -120,9 +120,11 @@ public interface StateMachine {
     }
 
     /**
-     * Returns a description of application work that a {@link Reply} callback is currently running on the apply thread,
-     * such as "running a command", or null if there is none. If the apply thread hangs, the node includes this
-     * description in its warning. The event loop's thread calls this, so it must be thread-safe and must not block.
+     * Describes any application code that the apply thread is running from a {@link Reply} callback, rather than for a
+     * log entry. An example is "running a command". Returns null if there is no such work. If the apply thread hangs,
+     * the node includes the description in its warning.
+     *
+     * <p>This method is called on the event loop's thread, so it must be thread-safe and must not block.
      */
     default @Nullable String unloggedWork() {
         return null;

@@ -4,7 +4,10 @@ import java.util.List;
 
 /** The results of a benchmark, in the form that a {@link Report} prints. */
 interface Findings {
-    /** The text shown instead of numbers for an unsupported configuration. */
+    /**
+     * The text that the results table shows instead of numbers if a system does not support the benchmark's
+     * configuration.
+     */
     String NO_SUCH_CELL = "no such cell";
 
     /** The text shown instead of numbers for a system that failed in every round. */

@@ -32,7 +32,7 @@ public final class Meter {
         this.request = request;
     }
 
-    /** Measures the disk alone. */
+    /** Measures the rate and latency of raw disk syncs in a directory, without any system under test. */
     static Sample measureDisk(Path folder) throws IOException {
         long processor = processorNanos();
         DiskProbe.Syncs syncs = DiskProbe.measure(folder);
@@ -54,8 +54,9 @@ public final class Meter {
     }
 
     /**
-     * Like {@link #measure} with a closed loop, except that any response triggers the next request, not only the oldest
-     * request's.
+     * Runs a closed-loop load with a fixed number of concurrent callers. Each caller sends its next request as soon as
+     * its own response arrives. In contrast, the closed loop of {@link #measure} always waits for the response to the
+     * oldest request.
      */
     public Sample measureIndependent(int callers, long millis) throws InterruptedException {
         awaitFirstAnswer();
@@ -125,8 +126,9 @@ public final class Meter {
     }
 
     /**
-     * Returns the total CPU time of this process and its siblings. The processes of other systems under test are
-     * suspended, so they add nothing.
+     * Returns the total CPU time of all child processes of this process's parent, which include this process. The
+     * processes of other systems under test are among them. They are suspended, so their CPU time does not grow during
+     * a measurement.
      */
     private static long processorNanos() {
         return ProcessHandle.current().parent().stream()

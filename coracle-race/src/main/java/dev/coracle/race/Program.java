@@ -47,9 +47,9 @@ public record Program(Path jar) {
     }
 
     /**
-     * The command that starts a {@link Trial}.
+     * Returns the command line that starts a {@link Trial} process.
      *
-     * @param nodes the numbers of its nodes, separated by commas
+     * @param nodes the numbers of the nodes that the process runs, separated by commas
      */
     List<String> command(Contestant contestant, String nodes, Plan plan, Site site) {
         List<String> options = new ArrayList<>(plan.processes() ? OWN_HEAP : SHARED_HEAP);
@@ -59,7 +59,10 @@ public record Program(Path jar) {
         return command(options, Trial.class, List.of(contestant.name(), nodes, String.valueOf(plan.size())), site);
     }
 
-    /** The command that starts a main class, whose last arguments are the site. */
+    /**
+     * Returns the command line that starts a JVM with the given main class. The {@code site} is encoded as further
+     * program arguments, after {@code arguments}.
+     */
     public List<String> command(List<String> jvmOptions, Class<?> main, List<String> arguments, Site site) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

@@ -1,6 +1,6 @@
 package dev.coracle.race;
 
-/** The kinds of request that the callers send. */
+/** The kinds of request that a benchmark sends to the system under test. */
 public enum Request {
     /** A command that is replicated and applied. */
     WRITE,

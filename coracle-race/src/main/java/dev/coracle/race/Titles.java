@@ -12,12 +12,15 @@ import picocli.CommandLine.TypeConversionException;
 final class Titles {
     private Titles() {}
 
-    /** The name of a constant. */
+    /**
+     * Returns the name under which an enum constant appears in options and tables: lowercase, with hyphens for
+     * underscores.
+     */
     static String of(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** The constant that an option names. */
+    /** Returns the enum constant with the given command-line name, such as {@code microraft-file}. */
     static <E extends Enum<E>> E parse(Class<E> type, String title) {
         for (E constant : type.getEnumConstants()) {
             if (of(constant).equals(title)) {

@@ -21,7 +21,10 @@ import java.nio.ByteBuffer;
 final class Keys {
     static final byte[] FORMAT = {0};
 
-    /** A value that sorts after every index, since indexes are below 2^63 and keys sort as unsigned numbers. */
+    /**
+     * An exclusive upper bound for the log index in a key. Keys are compared as unsigned bytes, so this value acts as
+     * 2^63, which is greater than every log index.
+     */
     static final long BEHIND_INDEXES = Long.MIN_VALUE;
 
     private static final byte STATE = 1;

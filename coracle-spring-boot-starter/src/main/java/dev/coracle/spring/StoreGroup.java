@@ -9,8 +9,9 @@ import java.util.Optional;
  */
 interface StoreGroup {
     /**
-     * Returns the group type with which the host runs the store; the group is named after the type. The result is empty
-     * if the store does not run on the host, because it has its own address or connects to remote members.
+     * Returns the group type with which the host runs the store. The store's group has the same name as this type. The
+     * result is empty if the store does not run on the host. That is the case if the store listens on its own address,
+     * or is a client of remote members.
      *
      * @throws IllegalArgumentException if a property is invalid
      */

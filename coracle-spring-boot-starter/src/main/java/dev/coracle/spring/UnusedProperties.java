@@ -21,7 +21,10 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
     private static final Set<String> OF_CLIENT = Set.of(
             "client", "ssl", "clusterName", "applicationName", "requestTimeout", "maxEntryBytes", "maxPendingBytes");
 
-    /** The settings that {@link HostSettings#ofApplication} applies only to the state machine bean. */
+    /**
+     * The names of the properties that affect only the application's state machine bean, and not the rest of the host;
+     * see {@link HostSettings#ofApplication}.
+     */
     private static final Set<String> OF_MACHINE = Set.of(
             "applicationName",
             "snapshotEntries",

@@ -20,7 +20,10 @@ public final class Await {
         until("the condition", condition);
     }
 
-    /** Waits until the condition is true. A failure after {@link #TIMEOUT} or an interrupt includes the description. */
+    /**
+     * Waits until the condition is true. Throws an {@code AssertionError} that includes {@code description} if
+     * {@link #TIMEOUT} passes first, or if the thread is interrupted.
+     */
     public static void until(String description, Callable<Boolean> condition) {
         long startNanos = System.nanoTime();
         while (!evaluate(description, condition)) {

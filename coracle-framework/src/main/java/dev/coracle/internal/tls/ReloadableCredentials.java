@@ -121,7 +121,10 @@ public final class ReloadableCredentials {
         return keys;
     }
 
-    /** Returns the signers of a key manager's certificate, or the certificate itself if no signer is known. */
+    /**
+     * Returns the issuer certificates in the chain above a key manager's own certificate. If no issuer is known,
+     * returns a list with just the key manager's certificate.
+     */
     private List<X509Certificate> signers(X509ExtendedKeyManager manager) {
         List<X509Certificate> path =
                 CertificateChains.path(CertificateChains.presentedBy(manager, false), authorities());
@@ -131,7 +134,8 @@ public final class ReloadableCredentials {
     private Optional<String> invalidDates(X509ExtendedKeyManager manager) {
         List<X509Certificate> path =
                 CertificateChains.path(CertificateChains.presentedBy(manager, true), authorities());
-        // Skip the trusted authority, whose validity period the JDK ignores.
+        // If the chain ends with a trusted certificate authority, do not check that authority's validity dates. The JDK
+        // does not check them either.
         boolean signed = path.size() > 1 && authorities().contains(path.get(path.size() - 1));
         return CertificateChains.invalidDates(signed ? path.subList(0, path.size() - 1) : path, now());
     }

@@ -40,7 +40,10 @@ import org.slf4j.LoggerFactory;
 public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** An entry that has no effect in any release, because it updates the address of a member that does not exist. */
+    /**
+     * A log entry that serves as a no-op. It updates the address of a member that does not exist, so every release can
+     * apply it, and it changes nothing.
+     */
     private static final EntryEnvelope.RecordMember BARRIER = new EntryEnvelope.RecordMember(RawNode.NONE, "", 0);
 
     private final DirectoryMinimumVersion floor;
@@ -48,8 +51,8 @@ public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
     private final MemberTiming timing;
 
     /**
-     * For each version that is being required, the requests that wait for the outcome, oldest first. The map is its own
-     * lock.
+     * The attempts in progress to raise the cluster's minimum version. Each target version is mapped to the futures of
+     * the requests that wait for that attempt, oldest first. Guarded by the map itself.
      */
     private final Map<CompatibilityVersion, List<CompletableFuture<Optional<Failure>>>> running = new HashMap<>();
 

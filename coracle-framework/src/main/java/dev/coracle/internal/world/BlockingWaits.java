@@ -32,7 +32,10 @@ public final class BlockingWaits {
         }
     }
 
-    /** Waits for a join ticket, and rethrows the {@link StartException} with which its request fails. */
+    /**
+     * Waits for the cluster's response to a request to join it (the join ticket). If the request fails with a
+     * {@link StartException}, rethrows that exception.
+     */
     public static <T> T forTicket(
             World.Threads threads, CompletableFuture<T> ticket, CompletableFuture<StopReason> stopped)
             throws StartException {

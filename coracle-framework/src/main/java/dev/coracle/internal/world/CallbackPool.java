@@ -36,7 +36,10 @@ final class CallbackPool implements Executor {
      */
     private final ArrayList<@Nullable ForkJoinTask<?>> waiting = new ArrayList<>();
 
-    /** Whether a check for blocked threads is scheduled. Every task that enters the pool is followed by a check. */
+    /**
+     * Whether the check that detects blocked pool threads is already scheduled. Submitting a task to the pool schedules
+     * that check, unless this flag is set.
+     */
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
     /**
@@ -55,8 +58,9 @@ final class CallbackPool implements Executor {
         }
 
         /**
-         * Creates a pool thread from a helper thread that has no thread-local values, because a fork-join thread always
-         * inherits those of its creator.
+         * Creates a fork-join worker thread that inherits no thread-local values. A fork-join thread always inherits
+         * the values of the thread that constructs it. This method therefore constructs it on a temporary thread that
+         * has none.
          */
         private static @Nullable ForkJoinWorkerThread newThread(ForkJoinPool pool, String name) {
             AtomicReference<@Nullable ForkJoinWorkerThread> created = new AtomicReference<>();
@@ -75,9 +79,10 @@ final class CallbackPool implements Executor {
             return created.get();
         }
 
-        @SuppressWarnings("NonApiType") // Only ArrayList has ensureCapacity().
+        @SuppressWarnings("NonApiType") // The parameter is not a List, because only ArrayList has ensureCapacity().
         void drain(ArrayList<@Nullable ForkJoinTask<?>> waiting) {
-            // Grow the list first, because a task would be lost if that failed during the drain.
+            // Grow the list before draining. If the list ran out of memory during the drain, a task that was already
+            // taken from the pool would be lost.
             waiting.ensureCapacity(waiting.size() + 2 * (int) (getQueuedSubmissionCount() + getQueuedTaskCount()));
             drainTasksTo(waiting);
         }
@@ -98,8 +103,9 @@ final class CallbackPool implements Executor {
     @Override
     public void execute(Runnable task) {
         if (!blocked || !maybeRunOnSpare(task)) {
-            // Wrap the task. A CompletableFuture's task is a ForkJoinTask that never counts as done, so a spare thread
-            // that invoked it directly would wait forever.
+            // Wrap the task, because a spare thread may later take it from the pool and call invoke() on it. The tasks
+            // that CompletableFuture submits are ForkJoinTasks that never report completion, so invoke() on an
+            // unwrapped task would wait forever.
             pool.execute(ForkJoinTask.adapt(task));
             scheduleCheck();
         }

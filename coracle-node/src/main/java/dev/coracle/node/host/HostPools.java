@@ -77,7 +77,10 @@ public final class HostPools implements AutoCloseable {
     /** How long stopping a node waits for its state machine to return. */
     private static final long CLOSE_TIMEOUT_NANOS = 5_000_000_000L;
 
-    /** The longest sleep of the log's housekeeping, which measures the free disk space. */
+    /**
+     * The maximum interval between two runs of the log's background maintenance, which includes measuring the free disk
+     * space.
+     */
     private static final long HOUSEKEEPING_NANOS = 1_000_000_000;
 
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
@@ -154,14 +157,14 @@ public final class HostPools implements AutoCloseable {
     }
 
     /**
-     * Starts running a node's workers on the shared threads. The log's background maintenance is excluded, because all
-     * nodes share it.
+     * Starts running a node's workers on the shared threads. This does not include the log's background maintenance,
+     * which {@code start} runs once for all nodes.
      *
-     * @param reserved whether the node gets a dedicated apply thread, and uses {@link Kind#RESERVED} instead of
-     *     {@link Kind#SLOW} for slow work
-     * @return a handle whose {@code close} stops the node and waits for its workers. A worker that is still inside the
-     *     state machine after five seconds is abandoned. Closing works even if all threads of the {@link Kind#SLOW}
-     *     pool are busy.
+     * @param reserved whether the node must keep working even if other nodes block all shared threads. Such a node gets
+     *     a dedicated apply thread, and uses {@link Kind#RESERVED} instead of {@link Kind#SLOW} for slow work
+     * @return a handle whose {@code close} stops the node and waits for its workers. It stops waiting for a worker that
+     *     is still inside the state machine after five seconds. Closing works even if all threads of the
+     *     {@link Kind#SLOW} pool are busy.
      */
     public synchronized AutoCloseable run(
             RaftNode node, NodeConfig config, boolean reserved, Consumer<Throwable> onNodeError) {
@@ -241,8 +244,9 @@ public final class HostPools implements AutoCloseable {
             if (ownApplier != null) {
                 ownApplier.close();
             }
-            // Release the state machine's unwritten snapshots on another thread, because that may hang. Do not use the
-            // SLOW pool, because all its threads may be busy stopping replicas.
+            // Close any snapshots that the state machine has captured but that were never written. Do this on another
+            // thread, because the state machine may hang in close(). Do not use the SLOW pool, because all its threads
+            // may be busy stopping replicas.
             Handle views = pool(ownApplier == null ? Kind.APPLY : Kind.RESERVED).execute(hosted::closeViews);
             awaitOrAbandon(views, hosted.snapshotWriter, clock.nanoTime() + CLOSE_TIMEOUT_NANOS);
             entryReader.awaitEnd();

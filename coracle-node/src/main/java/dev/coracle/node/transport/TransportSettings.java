@@ -37,7 +37,7 @@ public abstract class TransportSettings implements Cloneable {
     public HostPort listenAddress;
 
     /** The store from which outgoing snapshots are read, and to which incoming ones are written. */
-    @SuppressWarnings("NullAway.Init") // check() ensures that this field was set.
+    @SuppressWarnings("NullAway.Init") // check() throws if the builder has not set this field.
     public SnapshotStore snapshots;
 
     /** The maximum size of a frame, the unit in which messages are sent. */

@@ -7,14 +7,19 @@ import com.alipay.remoting.rpc.RequestCommand;
 import com.alipay.remoting.rpc.protocol.RpcRequestCommand;
 import com.alipay.sofa.jraft.rpc.ProtobufMsgFactory;
 
-/** Has SOFAJRaft's RPC send a command as the bytes that it is. By default it would go through Hessian, which takes time. */
+/**
+ * A serializer that makes SOFAJRaft's RPC layer send commands as raw bytes. By default, the RPC layer would serialize
+ * them with Hessian, which is slower.
+ */
 final class CommandSerializer extends DefaultCustomSerializer {
-    /** The name by which the RPC knows commands. */
+    /** The class name under which this serializer is registered. Commands are byte arrays. */
     static final String TYPE = byte[].class.getName();
 
     private CommandSerializer() {}
 
-    /** Makes commands and their answers known in this process. */
+    /**
+     * Registers the serializers for commands and their responses with SOFAJRaft's RPC layer. May be called repeatedly.
+     */
     static synchronized void register() {
         ProtobufMsgFactory.load();
         if (CustomSerializerManager.getCustomSerializer(TYPE) == null) {

@@ -49,7 +49,8 @@ final class AccountHosts implements AutoCloseable {
                             List.of(numbers),
                             site)));
         }
-        // Wait for the hosts: a process responds only once its shards have leaders.
+        // This call serves only to wait for the hosts to start. A host process responds only after its shards have
+        // leaders.
         awaitEvents(0);
         client = HostClient.builder()
                 .addresses(site.addresses())

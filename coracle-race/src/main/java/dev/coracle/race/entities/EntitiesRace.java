@@ -82,12 +82,14 @@ final class EntitiesRace {
             List<Side> sides = List.of(
                     small.pausedBetween(ofFew.deposits(few, MANY_IN_FLIGHT, call(small, new Account.Deposit(1)))),
                     large.pausedBetween(ofMany.deposits(many, MANY_IN_FLIGHT, call(large, new Account.Deposit(1)))));
-            // Warm up mostly the small cluster. Filling the large one has already compiled most of its code.
+            // Give the small cluster three quarters of the warm-up time. The large cluster needs less, because creating
+            // its many accounts has already made the JIT compile most of its code.
             warmUp(List.of(sides.get(0), sides.get(0), sides.get(0), sides.get(1)));
             double[][] rates = measure(sides);
             print("deposits a second", name(few), rates[0], name(many), rates[1]);
             print("live heap of all hosts in KiB", name(few), heap(small), name(many), heap(large));
-            // Measure this last and without a warm-up, because it adds idempotency keys to both clusters.
+            // This load leaves idempotency keys in both clusters, which would distort other measurements. So run it
+            // last, and without a warm-up.
             rates = measure(List.of(
                     small.pausedBetween(
                             ofFew.deposits(few, MANY_IN_FLIGHT, callOnce(small, new Account.DepositAndPostpone(1)))),
@@ -108,7 +110,8 @@ final class EntitiesRace {
                     booked.increment();
                     return book.apply(key);
                 }));
-                // Warm up mostly the entities. For PostgreSQL, only the JDBC driver needs JIT compilation.
+                // Give the entities three quarters of the warm-up time. PostgreSQL needs less, because only its JDBC
+                // driver needs JIT compilation.
                 warmUp(List.of(entities, entities, entities, postgres));
                 double[][] rates = measure(List.of(postgres, entities));
                 hosts.awaitEvents(booked.sum());
@@ -148,7 +151,10 @@ final class EntitiesRace {
         }
     }
 
-    /** Measures the loads alternately, and returns their rates, indexed by load and then by turn. */
+    /**
+     * Runs the given loads alternately, and returns their measured rates. The first array index is the load, and the
+     * second is the round of measurement.
+     */
     private double[][] measure(List<Side> sides) throws IOException, InterruptedException, TrialException {
         double[][] rates = new double[sides.size()][options.turns()];
         int slices = (int) options.turn().dividedBy(SLICE);

@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.LongAdder;
  */
 final class PostgresLedger implements Side, AutoCloseable {
     /**
-     * The database schema. Unlike entities, it has no index for expiring idempotency keys, and its outbox is never
-     * drained.
+     * The SQL that creates the tables. PostgreSQL does less work here than Coracle's entities do: there is no index for
+     * expiring idempotency keys, and nothing ever drains the outbox table.
      */
     private static final String TABLES = """
     CREATE TABLE accounts (id text PRIMARY KEY, cents bigint, bookings bigint) WITH (fillfactor = 80);
@@ -91,7 +91,10 @@ final class PostgresLedger implements Side, AutoCloseable {
         booked.increment();
     }
 
-    /** Checks that each deposit has left its rows. */
+    /**
+     * Checks that the {@code requests}, {@code bookings} and {@code outbox} tables each have exactly one row per
+     * deposit.
+     */
     void check() throws SQLException, TrialException {
         for (String table : List.of("requests", "bookings", "outbox")) {
             long rows = Long.parseLong(servers.select("count(*) FROM " + table));

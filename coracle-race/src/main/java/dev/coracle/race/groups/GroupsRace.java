@@ -122,8 +122,8 @@ final class GroupsRace {
                     List.of("its file descriptors, without the JVM's and the jars"),
                     List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
             table.add(List.of("all three idle, % of a core"), List.of(text("%.1f", idlePercent(hosts))));
-            // Measure the heap only now, because the forced collection shrinks the heap, after which the collector
-            // would run constantly.
+            // Measure the heap after the idle CPU usage. Measuring the heap forces a garbage collection, which shrinks
+            // the heap. The collector would then run constantly, and distort the CPU measurement.
             table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
 
             double[] failovers = new double[turns];
@@ -134,7 +134,8 @@ final class GroupsRace {
                 hosts.kill(victim);
                 hosts.awaitLeaders((victim + 1) % Node.COUNT, victim + 1);
                 failovers[i] = secondsSince(killedNanos);
-                // Let the other two JVMs compile the failover code that they have just run for the first time.
+                // Give the JIT compilers of the two surviving hosts time to finish compiling the failover code, so that
+                // they do not disturb the next measurement.
                 Thread.sleep(SETTLING_TIME.toMillis());
                 long startNanos = System.nanoTime();
                 hosts.restart(victim);
@@ -202,7 +203,8 @@ final class GroupsRace {
                         .map(group -> group.propose(new byte[0], BlockingCounter.BLOCKING_TIME.multipliedBy(3)))
                         .toArray(CompletableFuture<?>[]::new);
                 meanwhile[i] = requireNoFailure(meter.measure(STEADY, millis)).p99Millis();
-                // Ignore failures: the outcome may be unknown, because a leader whose state machine hangs steps down.
+                // Wait for the blocking commands, but ignore their failures. A leader steps down if its state machine
+                // hangs, so these commands may fail with an unknown outcome.
                 CompletableFuture.allOf(blocking)
                         .handle((done, failure) -> true)
                         .join();

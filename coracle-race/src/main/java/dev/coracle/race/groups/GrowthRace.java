@@ -98,7 +98,7 @@ final class GrowthRace {
                             List.of(String.valueOf(processes.size())),
                             site)));
         }
-        // Wait for the hosts: each responds only once it has started.
+        // This call serves only to wait for the hosts. A host process responds only after it has started.
         sum(Figure.WRITTEN);
     }
 

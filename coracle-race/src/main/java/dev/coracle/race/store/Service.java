@@ -23,9 +23,10 @@ public enum Service {
     CURATOR;
 
     /**
-     * Starts a server, and answers every line with the bytes of its heap that are in use after a collection.
+     * Starts a server. Whenever a line arrives on standard input, this process collects garbage and prints its heap
+     * usage in bytes.
      *
-     * @param arguments the service, the server's number, and the site
+     * @param arguments the name of the service, the server's number, and the arguments that encode a {@code Site}
      */
     public static void main(String[] arguments)
             throws IOException, InterruptedException, StartException, StorageException {

@@ -6,18 +6,19 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Reads the grammar that all scripts share, that of Go's datadriven tests:
+ * Parses test scripts. All scripts use the format of Go's datadriven tests:
  *
  * <pre>
  * # A comment. A directive may continue \
  * command word key=value key=(value, (nested, value))
  * lines of input, which may be missing
  * ----
- * the expected answer, up to an empty line or the end
+ * the expected output, up to an empty line or the end
  * </pre>
  *
- * <p>An answer with empty lines stands between two doubled separators. {@code subtest NAME} and {@code subtest end}
- * enclose parts of a script; they may be nested and have no meaning but to be well formed.
+ * <p>If the expected output contains empty lines, it must be preceded and followed by two separator lines
+ * ({@code ----}). The lines {@code subtest NAME} and {@code subtest end} enclose a part of a script, and may be nested.
+ * The parser checks that they are balanced, and otherwise ignores them.
  */
 final class DataDriven {
     private static final String SEPARATOR = "----";

@@ -43,11 +43,12 @@ final class InteractionScript implements ScriptLanguage {
         } catch (CommandException e) {
             error = e.text();
             if (log.isSilent()) {
-                // Discard all output, even if part of the command printed at its own log level.
+                // Logging is off, so only the error may be printed. Discard any output that the command has produced by
+                // temporarily using another log level.
                 log.take();
             }
         }
-        // At the level NONE nothing is printed but errors.
+        // If the log level is NONE, the log is empty, so the output consists only of the error, if any.
         String answer = log.take() + error;
         return answer.isEmpty() ? "ok" : answer;
     }
@@ -154,7 +155,7 @@ final class InteractionScript implements ScriptLanguage {
             case "uncommitted-until" -> config.uncommittedSizeRule(uncommittedSizeRule(value));
             case "votes-wait-for-storage" -> config.votesWaitForStorage(Scan.truth(value));
             default -> {
-                // Other keys are ignored, as in etcd.
+                // Ignore unknown arguments, as etcd's script interpreter does.
             }
         }
     }
@@ -197,7 +198,7 @@ final class InteractionScript implements ScriptLanguage {
                     case "from" -> senders.add(Scan.unsigned(value));
                     case "type" -> type = messageType(value);
                     default -> {
-                        // Other keys are ignored, as in etcd.
+                        // Ignore unknown arguments, as etcd's script interpreter does.
                     }
                 }
             }
@@ -209,8 +210,8 @@ final class InteractionScript implements ScriptLanguage {
 
     private static void addTarget(List<Environment.Target> targets, String text, boolean drop) {
         long id = Scan.unsigned(text);
-        // As in etcd, a node cannot be listed both for delivery and after drop=, because no messages would be left to
-        // drop.
+        // Reject drop=N if node N is already listed, as etcd does. The node's messages would already have been
+        // delivered, leaving none to drop.
         if (drop && targets.stream().anyMatch(target -> target.id() == id)) {
             throw new MisuseException("can't both deliver and drop msgs to %s", text);
         }
@@ -286,7 +287,10 @@ final class InteractionScript implements ScriptLanguage {
         }
     }
 
-    /** Prints why a request was refused. This extends etcd's script language, whose requests have no result. */
+    /**
+     * Prints the reason if the Raft core has refused a request. etcd's scripts have no such output, because requests in
+     * etcd return no result.
+     */
     private void printRefusal(RequestOutcome outcome) {
         if (!outcome.isAccepted()) {
             log.printLine(outcome.name());
@@ -419,7 +423,7 @@ final class InteractionScript implements ScriptLanguage {
         return environment.node(Scan.unsigned(directive.argument(0).key()));
     }
 
-    /** The nodes that a directive names, in its order. */
+    /** Returns the nodes whose IDs are listed in a script command, in the order in which they are listed. */
     private List<ScriptNode> nodes(Directive directive) {
         List<ScriptNode> nodes = new ArrayList<>();
         for (Argument argument : directive.arguments()) {

@@ -77,7 +77,7 @@ public final class Register<V> implements Model<@Nullable V, Register.Input<V>, 
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // The output of a read is of type V.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The cast is safe: a read's output is a V.
     public Set<@Nullable V> onlyIn(Input<V> input, @Nullable Object output) {
         if (input instanceof CompareAndSet<V> cas) {
             return Boolean.TRUE.equals(output) ? Collections.singleton(cas.expected) : Set.of();

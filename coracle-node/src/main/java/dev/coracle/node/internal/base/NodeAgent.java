@@ -44,8 +44,8 @@ public abstract class NodeAgent implements Agent {
             lifecycle.notifyListener();
             return afterStop() + failures;
         } catch (OutOfMemoryError e) {
-            // The heap was too full to clean up after the stopped node. The next call tries again, and memory becomes
-            // free as the node releases its objects.
+            // The cleanup after the node's stop has run out of memory. The next call of this method tries again. It may
+            // succeed, because the stopping node is releasing its objects.
             return 0;
         }
     }

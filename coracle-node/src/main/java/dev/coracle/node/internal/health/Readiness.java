@@ -23,11 +23,12 @@ public final class Readiness {
     private final Health health;
 
     /**
-     * Whether this node has learned the current leader's commit index, without which it cannot tell how far behind it
-     * is. The flag is set when an append arrives, because appends carry the commit index.
+     * Whether this node has learned the current leader's commit index. Without that index, this node cannot tell how
+     * far behind it is.
      *
-     * <p>The flag is also set once messages from the leader have arrived in two different ticks. By then the leader has
-     * sent its commit index along with a heartbeat, unless this node is already up to date.
+     * <p>The flag is set when an append arrives, because every append carries the commit index. It is also set once the
+     * leader has been heard from in two different ticks. By then, the leader has either sent its commit index with a
+     * heartbeat, or this node is already up to date.
      */
     private boolean knowsLeaderCommit;
 
@@ -49,8 +50,8 @@ public final class Readiness {
     private long lastIndexAtTarget;
 
     /**
-     * Whether this node keeps up with the leader: it applied the entries up to a recent commit index in time. False
-     * while no leader is known.
+     * Whether this node keeps up with the leader. That is the case if it has applied the log up to a recent commit
+     * index of the leader within the time limit. Always false while no leader is known.
      */
     private boolean caughtUp;
 
@@ -108,8 +109,8 @@ public final class Readiness {
     }
 
     private boolean isOverdue() {
-        // A node that receives no entries at all probably needs a snapshot, so it is given less time before it counts
-        // as behind.
+        // A node that lacks entries but has received none since the target was chosen probably needs a snapshot. Count
+        // such a node as lagging after only one election timeout.
         boolean getsNothing = log.lastIndex() < target && log.lastIndex() == lastIndexAtTarget;
         return ticks.now() - targetTick > (getsNothing ? 1 : Health.HANG_TIMEOUTS) * electionTicks;
     }

@@ -91,8 +91,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Removes the requests that have timed out. Otherwise their commands would stay in memory for as long as the state
-     * machine hangs, without counting against any limit.
+     * Removes the requests that have timed out. Requests are normally removed when their log index is applied. If the
+     * state machine hangs, timed-out requests would otherwise accumulate without limit.
      */
     public void dropEnded() {
         if (size() > 0) {

@@ -18,8 +18,8 @@ public final class NoVotePromise {
     private final int electionTicks;
 
     /**
-     * The tick at which this node last heard from its leader or restarted. It grants no vote for one election timeout
-     * from then. The first start of a new node does not count as a restart.
+     * The tick at which this node last heard from its leader or was restarted. This node grants no vote until one
+     * election timeout after this tick. The very first start of a new node does not count as a restart.
      */
     private long promisedAtTick;
 
@@ -30,7 +30,10 @@ public final class NoVotePromise {
      */
     private long leasedAtTick;
 
-    /** The last term in which the leader declared, in a heartbeat, that it bases no lease on this node's reply. */
+    /**
+     * The last term in which a heartbeat carried a {@code LeaseWaiver}. With a waiver, the leader declares that it will
+     * not use this node's reply to extend a read lease.
+     */
     private long waivedTerm;
 
     /**
@@ -101,9 +104,12 @@ public final class NoVotePromise {
     }
 
     /**
-     * Removes the context from a heartbeat reply, so that the leader cannot base a lease on the reply. A node needs
-     * this until its first hard state is durable. If it crashed before that, it would restart as a new node, and could
-     * vote while the lease still runs.
+     * Returns the message with its context removed if it is a heartbeat reply. The leader cannot use a reply without a
+     * context to extend its read lease.
+     *
+     * <p>A new node must send such replies until its first hard state is durable. If it crashed before then, it would
+     * consider itself new again after the restart, and would vote immediately. That vote could elect another leader
+     * while the old leader's lease is still valid.
      */
     public Message withoutLeaseConfirmation(Message message) {
         return lease.isEnabled() && message instanceof Message.HeartbeatReply reply

@@ -82,8 +82,8 @@ final class DeadlineWheel {
             lastSlice = slice;
             return;
         }
-        // Start with the time slice in which the previous scan ended. That slice was not over then, so it may still
-        // hold requests that have expired since.
+        // Scan the time slice in which the previous scan took place once more. That slice had not ended at the time, so
+        // some of its requests may have expired since.
         long from = Math.max(lastSlice, slice - BUCKETS + 1);
         for (long s = from; s <= slice; s++) {
             visit(bucket(s), nowNanos, false, expired);
@@ -91,7 +91,10 @@ final class DeadlineWheel {
         lastSlice = slice;
     }
 
-    /** Returns the time until {@link #expire} may find a request, or {@code maxNanos} if that is less. */
+    /**
+     * Returns how long the caller may sleep before it needs to call {@link #expire} again, but at most
+     * {@code maxNanos}.
+     */
     long restNanos(long nowNanos, long maxNanos) {
         if (size == 0 || earliestNanos - nowNanos >= maxNanos) {
             return maxNanos;

@@ -72,9 +72,9 @@ final class SnapshotReceivers {
     /** Updates one follower's progress, and returns whether the follower must still be tracked. */
     private boolean updateReceiver(Receiver receiver, Status.PeerProgress peer, long commit, long caughtUp) {
         boolean installed = peer.match() >= receiver.snapshot;
-        // Until the follower has installed the snapshot, peer.next() is the first entry that it needs. Normally this is
-        // the entry after the snapshot. After a failed snapshot transfer, it is the entry after the follower's last
-        // one.
+        // Find the first log entry that the follower needs. Until the follower has installed the snapshot, that is
+        // peer.next(). It is normally the entry after the snapshot. If the snapshot transfer has failed, it is the
+        // entry after the end of the follower's log.
         receiver.needed = installed ? peer.match() + 1 : peer.next();
         // A follower never counts as stalled while its snapshot is being sent, however long that takes. The transport
         // cancels a snapshot transfer that makes no progress.

@@ -9,11 +9,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads the first members of a cluster from an option: a list of {@code ID=HOST:PORT}, or the name of a {@link ClusterFile}. */
+/**
+ * Parses the option that lists a cluster's initial members. The option's value is either a comma-separated list of
+ * {@code ID=HOST:PORT} items, or the path of a {@link ClusterFile}.
+ */
 public final class FirstMembers {
     /**
-     * Matches an argument that is meant as a member list, because it has an equals sign or ends with a port. An
-     * existing file of that name takes precedence.
+     * Matches an option value that looks like a member list rather than a file name: it contains an equals sign, or
+     * ends with a port. The value is still treated as a file name if such a file exists.
      */
     private static final Pattern LIST = Pattern.compile(".*=.*|.*:[0-9]+");
 

@@ -18,7 +18,10 @@ public final class AfterStart<T> {
         return value != null;
     }
 
-    /** Returns the value, or refuses the current request with 503. */
+    /**
+     * Returns the value. If the member has not started yet, throws an exception that fails the current HTTP request
+     * with status 503.
+     */
     public T get() {
         T started = value;
         if (started == null) {

@@ -39,8 +39,8 @@ final class WebServer implements AutoCloseable {
     private final Javalin javalin;
 
     static {
-        // Turn off Javalin's logger, which would also print each exception that it throws, with a stack trace. Refusals
-        // logs request failures.
+        // Turn off Javalin's logger, because it prints a stack trace even for exceptions that Javalin throws to its
+        // caller. Failed requests are logged by the Refusals class instead.
         JavalinLogger.enabled = false;
     }
 

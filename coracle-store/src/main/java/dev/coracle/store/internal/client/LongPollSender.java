@@ -17,27 +17,34 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the long-poll queries of this process's watches and lock waiters. Thread-safe.
  *
- * <p>A member lets only a limited number of polls wait. Beyond that limit, it refuses a poll unless it can respond
- * immediately. This class defers refused polls, and retries them in order at a limited rate. It allows more polls in
- * flight than a member lets wait, so that the waiting polls never prevent other polls from being sent.
+ * <p>A member keeps only a limited number of polls waiting. At that limit, it refuses any further poll that it cannot
+ * answer immediately. This class queues the refused polls, and retries them in order at a limited rate. This class also
+ * limits the number of polls in flight. Its limit is higher than the member's, so that some polls can still be sent
+ * while the maximum number is waiting at the member.
  *
- * <p>A poll that times out is also deferred, and its timeout is doubled. Otherwise a member whose backlog exceeds the
- * timeout would work only on polls that are about to expire, and respond to none in time.
+ * <p>A poll that times out is queued for a retry too, with twice the timeout. With a fixed timeout, a member with a
+ * long backlog would reach each poll only as it expires, and would never respond in time.
  */
 public final class LongPollSender {
-    /** The initial timeout of a poll. If nothing happens, the member responds after half of this time. */
+    /**
+     * The timeout of a long poll's first attempt. If the awaited change does not occur, the member responds after half
+     * of this time.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration MAX_TIMEOUT = TIMEOUT.multipliedBy(8);
 
     static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** The maximum number of deferred polls that are retried in one batch. A poll with long keys counts as several. */
+    /**
+     * The maximum number of queued polls that are retried together. A poll that contains long keys counts as several
+     * polls.
+     */
     static final int ROUND_PLACES = 256;
 
     /**
-     * The number of new polls that this process may have in flight beyond the number that a member lets wait. A poll
-     * with long keys counts as several.
+     * The amount by which this process's limit on polls in flight exceeds a member's limit on waiting polls. A poll
+     * that contains long keys counts as several polls.
      */
     static final int SPARE_PLACES = 768;
 
@@ -52,7 +59,8 @@ public final class LongPollSender {
     /**
      * Creates a poll sender.
      *
-     * @param onDelay receives the reason whenever a poll that was first sent at least {@link #TIMEOUT} ago is deferred
+     * @param onDelay called with the error whenever a poll has to be queued for a retry, if its first attempt was at
+     *     least {@link #TIMEOUT} ago
      */
     LongPollSender(
             StoreConnection cluster,

@@ -8,8 +8,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The admission rule of a lock: a key holds the lock as soon as no conflicting key is older, and its create revision is
- * the fencing token. A reader conflicts with writers. A writer or a plain lock conflicts with all keys of the lock.
+ * Decides who holds a lock, in first-come, first-served order. Each contender stores a key in the lock's queue, and
+ * holds the lock as soon as no older key conflicts with its own. The revision at which its key was created is its
+ * fencing token.
+ *
+ * <p>A reader's key conflicts only with writers' keys. The key of a writer, or of a plain lock, conflicts with all
+ * other keys in the queue.
  */
 record FifoLockGrantPolicy(Span holders, Span rivals) implements LockGrantPolicy {
     @Override
@@ -29,7 +33,7 @@ record FifoLockGrantPolicy(Span holders, Span rivals) implements LockGrantPolicy
 
     @Override
     public Op.Txn entry(Op.Put put, boolean waits) {
-        // A call with a zero timeout puts its key only if there is no conflicting key.
+        // If the caller is not willing to wait, add its key to the queue only if the queue has no conflicting key.
         return (waits ? Op.when() : Op.when(Compare.absent(rivals)))
                 .then(put, Op.get(rivals).withContent(Op.Get.Content.COUNT));
     }

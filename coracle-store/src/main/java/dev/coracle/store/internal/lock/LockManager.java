@@ -88,7 +88,7 @@ public final class LockManager {
         return new StoreActivity(holders.get(), waiters.get(), lostHolds.get(), status);
     }
 
-    /** Releases all holds of this process by revoking its lease. */
+    /** Releases all locks, leaderships and semaphore permits of this process, by revoking the process's lease. */
     public CompletableFuture<?> close(Duration timeout) {
         return keeper.close(timeout);
     }
@@ -97,9 +97,15 @@ public final class LockManager {
         return timeout.isNegative() ? 0 : (timeout.compareTo(MAX_TIMEOUT) > 0 ? MAX_TIMEOUT : timeout).toNanos();
     }
 
-    /** The queue of one lock, election or semaphore, with methods to join it and wait for a hold. */
+    /**
+     * The queue of contenders for one lock, election or semaphore. Its methods add this process to the queue, and wait
+     * until the lock, leadership or permit is acquired.
+     */
     final class AcquisitionQueue {
-        /** The prefix of the holders' keys. */
+        /**
+         * The key range in which the holders of this lock, election or semaphore have their keys. All of these keys
+         * share one prefix.
+         */
         final Span queue;
 
         private final LockGrantPolicy admission;
@@ -110,7 +116,8 @@ public final class LockManager {
         }
 
         /**
-         * Adds a key with the given value to the queue, and blocks until it holds the lock. Returns empty on timeout.
+         * Joins the lock's queue by storing a key with the given value, and blocks until the lock is acquired. Returns
+         * an empty result on timeout.
          */
         Optional<AcquiredLockHandle> enter(ByteString value, long timeoutNanos) throws InterruptedException {
             if (Thread.interrupted()) {

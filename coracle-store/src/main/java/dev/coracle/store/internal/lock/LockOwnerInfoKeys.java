@@ -43,7 +43,11 @@ final class LockOwnerInfoKeys {
                 .collect(Collectors.joining()));
     }
 
-    /** Returns the start time of the hold with the given token, or null if {@code times} has no line for it. */
+    /**
+     * Returns the time at which the lock with the given fencing token was acquired, or null if that time is not listed.
+     *
+     * @param times text with one line of the form {@code TOKEN=MILLIS} for each lock
+     */
     static @Nullable Instant since(String times, long token) {
         Matcher line = Pattern.compile("(?m)^" + token + "=(\\d{1,14})$").matcher(times);
         return line.find() ? Instant.ofEpochMilli(Long.parseLong(line.group(1))) : null;

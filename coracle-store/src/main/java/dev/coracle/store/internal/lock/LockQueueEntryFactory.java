@@ -12,7 +12,8 @@ final class LockQueueEntryFactory {
     private final StoreRequestSender requests;
     private final AtomicLong numbers = new AtomicLong();
 
-    // Separate throttles, so that a release never waits behind a burst of new acquisitions.
+    // Puts acquire locks, and deletes release them. They have separate throttles, so that a release never waits behind
+    // a burst of new acquisitions.
     private final LockRequestThrottle puts;
     private final LockRequestThrottle deletes;
 
@@ -34,7 +35,7 @@ final class LockQueueEntryFactory {
         return everAnswered;
     }
 
-    /** Records that the cluster has responded to an acquisition of this process. */
+    /** Records that this process has received a response from the cluster to an attempt to acquire a lock. */
     void onAnswer() {
         everAnswered = true;
     }

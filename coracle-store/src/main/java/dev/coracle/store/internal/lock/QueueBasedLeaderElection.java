@@ -98,7 +98,7 @@ final class QueueBasedLeaderElection implements Election {
     /**
      * Runs the task, and interrupts it if the leadership is lost. That interrupt is cleared before this method returns.
      */
-    @SuppressWarnings("InterruptedInCatchBlock") // The rethrown exception replaces the interrupt flag.
+    @SuppressWarnings("InterruptedInCatchBlock") // The flag may be cleared: the exception is then rethrown.
     private static void runInterruptibly(AcquiredLockHandle hold, Task task) throws InterruptedException {
         Interrupter interrupter = new Interrupter();
         boolean taken = false;
@@ -107,8 +107,9 @@ final class QueueBasedLeaderElection implements Election {
             task.run(hold);
         } catch (InterruptedException e) {
             taken = true;
-            // Swallow the exception only if this class interrupted the task because the leadership was lost. If the
-            // interrupt flag is set again, somebody else has interrupted the thread too.
+            // Swallow the exception only if this class caused it, by interrupting the task after a loss of leadership.
+            // Throwing the exception has cleared the interrupt flag. So if the flag is set now, some other code has
+            // also interrupted this thread, and the exception must be rethrown.
             if (!interrupter.disarm() || Thread.interrupted()) {
                 throw e;
             }

@@ -4,36 +4,43 @@ import dev.coracle.Heap;
 import dev.coracle.store.internal.model.StoreState;
 
 /**
- * Calculates how much of one member's heap the store's keys, leases and history may use.
+ * Calculates how much of one member's heap the store's state may use. The state consists of the keys, the leases and
+ * the history.
  *
- * <p>A quarter of the heap plus a fixed reserve is left for the log's tail, requests and replies in flight, the etcd
- * API and the garbage collector. The state gets half of the rest, because a member holds two copies while it restores a
- * snapshot. The other half also covers memory use that cannot be refused: the events of a large deletion, and old
- * states that snapshots and watches still use. The only member of a cluster never receives a snapshot, so its state
- * gets more, and those uses are counted explicitly.
+ * <p>A quarter of the heap, plus a fixed reserve, is set aside for recent log entries, requests and replies in flight,
+ * the etcd API and the garbage collector. The state may use half of what remains. The other half is needed because a
+ * member holds two copies of the state while it restores a snapshot. It also covers memory use that the store cannot
+ * refuse: the events of a large deletion, and old states that snapshots and watches still reference.
+ *
+ * <p>In a single-member cluster, the member never receives a snapshot, so the state may use more. The memory use that
+ * cannot be refused is then counted explicitly.
  *
  * @param sessionBytes the size of the client sessions, which are part of each snapshot
- * @param hosted whether the member is a replica on a host. It then budgets only half of the heap, and leaves the rest
- *     to the other groups and the shared log.
+ * @param hosted whether the member is a replica on a multi-group host. The calculation then starts from half of the
+ *     heap, and leaves the other half to the other groups and the shared log.
  */
 record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, boolean hosted) {
     /**
-     * The fixed amount of heap that the state may not use in a cluster with several members. A further quarter of the
-     * heap is also kept free.
+     * The number of heap bytes that are reserved for uses other than the store's state, in a cluster with several
+     * members. A quarter of the heap is reserved in addition to this amount.
      */
     private static final long RESERVE_BYTES = 48 << 20;
 
-    /** The minimum amount of heap that the state may not use in a single-member cluster. */
+    /**
+     * The minimum number of heap bytes that are reserved for uses other than the store's state, in a single-member
+     * cluster.
+     */
     private static final long ALONE_RESERVE_BYTES = 60 << 20;
 
-    /** The maximum number of bytes by which the state may exceed half of the heap in a single-member cluster. */
+    /** In a single-member cluster, the store's state may use at most half of the heap plus this number of bytes. */
     private static final long ALONE_EXTRA_BYTES = 36 << 20;
 
     /** The heap that a key's deletion occupies until the history is compacted. */
     private static final long DELETION_BYTES = 136;
 
     /**
-     * The maximum cost of a small write, such as a lock's. Small writes have extra space that larger ones cannot use.
+     * The estimated heap usage up to which a write counts as small. Acquiring a lock is such a write. Some extra heap
+     * is reserved for small writes, so that large writes cannot crowd them out.
      */
     static final long SMALL_BYTES = 16 << 10;
 
@@ -47,8 +54,10 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     }
 
     /**
-     * Returns the value of {@link #usedBytes} at which writes that grow the store are refused. The limit has a positive
-     * minimum, because client sessions reduce it, and deleting keys does not free the sessions of crashed processes.
+     * Returns the limit for {@link #usedBytes}. At this limit, writes that would grow the store are refused.
+     *
+     * <p>The memory of client sessions is subtracted from the limit, but the limit never falls below a positive
+     * minimum. Otherwise, the sessions of crashed processes could block all writes, and deleting keys would not help.
      */
     long limitBytes() {
         return Math.max(leastHistoryBytes(), stateBytes() - leastHistoryBytes());
@@ -58,14 +67,19 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
         return limitBytes() - usedBytes(state);
     }
 
-    /** Returns the space that is left for the history and for writes in flight. */
+    /**
+     * Returns the number of heap bytes that the keys and leases leave available for the revision history and for writes
+     * in flight.
+     */
     long historyBytes(StoreState state) {
         return Math.max(stateBytes() - usedBytes(state), leastHistoryBytes());
     }
 
     /**
-     * Returns how much space the history and other writes may take before a write with this {@link WriteHeapCostEstimator} is held
-     * back.
+     * Returns the heap limit that applies to a new write. The write must wait if the history and the other writes in
+     * flight use more than this number of bytes.
+     *
+     * @param cost the write's heap usage, as estimated by {@link WriteHeapCostEstimator}
      */
     long roomBeside(long cost, StoreState state) {
         return historyBytes(state) + (cost <= SMALL_BYTES ? leastHistoryBytes() : 0);
@@ -79,7 +93,10 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
         return ownBytes() / 128;
     }
 
-    /** Returns the minimum space for the history, which watches need even if the store is too large for the heap. */
+    /**
+     * Returns the number of heap bytes that are always granted to the revision history. Watches need some history even
+     * if the keys alone exceed the heap budget.
+     */
     long leastHistoryBytes() {
         return ownBytes() / 32;
     }
@@ -91,14 +108,15 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     private long stateBytes() {
         long quarter = ownBytes() / 4;
         long inCluster = (3 * quarter - Math.min(quarter, RESERVE_BYTES)) / 2 - sessionBytes;
-        // Count the sessions twice, because a snapshot in progress holds a second copy.
+        // Subtract the size of the client sessions twice, because a snapshot that is being written holds a second copy
+        // of them.
         long single = Math.min(ownBytes() - ALONE_RESERVE_BYTES, 2 * quarter + ALONE_EXTRA_BYTES) - 2 * sessionBytes;
         return alone ? Math.max(inCluster, single) : inCluster;
     }
 
     /** Describes the heap and its limit, as a clause for use in messages. */
     String describe() {
-        // The lower 32 bits of a replica's ID are its host's ID.
+        // For a replica on a host, name the host. The host's ID is the lower 32 bits of the replica's member ID.
         String owner =
                 hosted ? "host " + Integer.toUnsignedString((int) member) : "node " + Long.toUnsignedString(member);
         return "the heap of " + owner + " has " + sizeOf(heap.maxBytes())

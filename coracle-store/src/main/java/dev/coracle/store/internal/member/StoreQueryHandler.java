@@ -116,8 +116,8 @@ public final class StoreQueryHandler {
     private void awaitTurn(StoreState first, Request.AwaitTurn turn, QueryWorker.PendingQuery answer) {
         for (StoreState state = first; ; state = waiters.state()) {
             List<Span> spans = new ArrayList<>(List.of(Span.of(turn.key())));
-            // Decide only after this member has applied the write that created the waiter's key. Before that, a missing
-            // key does not mean that the key was deleted.
+            // Check the waiter's position in the lock's queue only after this member has applied the write that created
+            // the waiter's key. Before that, the key would be missing, and would wrongly appear to have been deleted.
             if (state.revision() >= turn.createRevision()) {
                 KeyValue own = state.keys().get(turn.key());
                 KeyValue before = queues.before(state.history(), state.revision(), turn.queue(), turn.createRevision());
@@ -141,10 +141,13 @@ public final class StoreQueryHandler {
         for (StoreState state = first; ; state = waiters.state()) {
             StoreResponse.Changes changes = WatchEventPageReader.read(state, span, cursor, false);
             Request.Cursor next = changes.next();
-            // Reply when a partly sent revision is complete, because the watch buffers its events until then.
+            // An earlier reply may have contained only a part of a revision's events. The client's watch buffers those
+            // events until it learns that the revision is complete. So reply as soon as the cursor passes that
+            // revision, even with no new events.
             boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();
-            // If the cursor has advanced far, reply now instead of waiting. The wait might be refused, and the watch
-            // would then lose this progress.
+            // If the scan has skipped many revisions without finding an event, reply now with the new cursor instead of
+            // waiting for changes. An attempt to wait might be refused, and the watch would then have to scan those
+            // revisions again.
             boolean hasComeFar = next.revision() - from.revision() > farRevisions(state.history());
             if (!changes.events().isEmpty() || next.revision() <= state.revision() || endsRevision || hasComeFar) {
                 answer.complete(changes);
@@ -165,9 +168,9 @@ public final class StoreQueryHandler {
     }
 
     /**
-     * Returns the number of irrelevant revisions after which a watch gets an empty reply that advances its cursor. If
-     * the history is being compacted, this is at most a quarter of the history, so that the cursor stays ahead of
-     * compaction.
+     * Returns how many revisions without a matching event a watch may skip before it is sent an empty reply. That reply
+     * advances the watch's cursor. Once the history has been compacted, the result is at most a quarter of the
+     * history's length, so that a compaction does not overtake the cursor.
      */
     private static long farRevisions(RevisionHistory history) {
         return history.compacted() == 0

@@ -5,12 +5,15 @@ import dev.coracle.store.internal.model.HeapFootprint;
 import dev.coracle.store.internal.model.Request;
 import java.util.List;
 
-/** Estimates an upper bound on the heap that a command uses while it is in flight, independently of the state. */
+/**
+ * Estimates an upper bound on the heap memory that a write command uses while it is in flight. The estimate depends
+ * only on the command, and not on the store's state.
+ */
 final class WriteHeapCostEstimator {
     /** The number of copies of each key and value: in the request, in the log entry and in the state. */
     static final int COPIES = 3;
 
-    /** The heap that one revision takes in a large store. */
+    /** The estimated number of heap bytes that one change adds to the history of a large store. */
     private static final long EVENT_BYTES = 1024;
 
     /** The maximum length of a {@code long} in decimal, including the sign. */
@@ -18,7 +21,10 @@ final class WriteHeapCostEstimator {
 
     private WriteHeapCostEstimator() {}
 
-    /** Returns the cost of a request in bytes. Deletions and renewals cost nothing, so they are never refused. */
+    /**
+     * Returns the estimated heap usage of a request in bytes. The estimate is 0 for deletions and lease renewals, so
+     * they are never refused for lack of memory.
+     */
     static long of(Request request) {
         if (request instanceof Request.Write write) {
             return of(write.txn());

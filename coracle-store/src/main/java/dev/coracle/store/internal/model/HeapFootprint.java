@@ -28,7 +28,10 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     /** The size of one node in a lease's key set. */
     private static final HeapFootprint LEASE_NODE = objects(40, 56);
 
-    /** The size of one entry's share of a {@link KeyTree} whose nodes have the minimum fill. */
+    /**
+     * The heap usage of a {@link KeyTree}'s nodes per entry, in the worst case that every node has the minimum number
+     * of entries.
+     */
     private static final HeapFootprint PLACE = objects(28, 38);
 
     /** The size of a {@link KeyTree} node with {@link #USUAL_ITEMS} items, excluding its key and hint arrays. */
@@ -49,8 +52,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final HeapFootprint EVENT = objects(36, 56);
 
     /**
-     * The size of one revision in the history, excluding the event list and the {@link Keyspace} that only a few
-     * revisions have.
+     * The fixed heap usage of one revision in the history. It excludes the list of events and the {@link Keyspace},
+     * because most revisions store neither.
      */
     private static final HeapFootprint REVISION = objects(72, 96);
 
@@ -63,7 +66,10 @@ public record HeapFootprint(long narrow, long wide, long padding) {
         return (heap.compressedReferences() ? narrow : wide) + (heap.regionBytes() == 0 ? 0 : padding);
     }
 
-    /** Returns the size in bytes in the worst JVM configuration. */
+    /**
+     * Returns an upper bound for this size in bytes. It assumes uncompressed references, and a garbage collector that
+     * wastes space in heap regions.
+     */
     public long atMost() {
         return wide + padding;
     }
@@ -80,12 +86,18 @@ public record HeapFootprint(long narrow, long wide, long padding) {
         return new HeapFootprint(narrow * count, wide * count, padding * count);
     }
 
-    /** Returns the size of a current entry, or {@link #NONE} for null. */
+    /**
+     * Returns the heap usage of a key-value entry that is currently in the store, or {@link #NONE} if the entry is
+     * null.
+     */
     static HeapFootprint ofEntry(@Nullable KeyValue entry) {
         return entry == null ? NONE : ofEntry(entry.key().size(), entry.value().size(), entry.lease() != 0);
     }
 
-    /** Returns the size of a key and its value, including its share of the tree and of its lease's key set. */
+    /**
+     * Returns the heap usage of a key-value entry. This includes the entry's share of the key tree's nodes. If the key
+     * is attached to a lease, it also includes the key's node in the lease's set of keys.
+     */
     public static HeapFootprint ofEntry(int keyBytes, int valueBytes, boolean leased) {
         return PLACE.plus(leased ? LEASE_NODE : NONE)
                 .plus(KEY_VALUE)
@@ -94,9 +106,9 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     }
 
     /**
-     * Returns the heap size that a revision adds to the history. This includes its events, the entries that they
-     * replace, and the old tree nodes on the paths to those entries. Most revisions do not keep their old tree, but the
-     * nodes are counted anyway, because reads of old revisions can recreate them.
+     * Returns the heap usage that a revision adds to the history. This includes the revision's events, the old values
+     * that the events replace, and the nodes of the key tree that the events replace. Most revisions do not retain
+     * their version of the tree. The nodes are counted anyway, because reading an old revision can rebuild them.
      *
      * @param keysBefore the number of keys before the revision
      */
@@ -113,8 +125,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     }
 
     /**
-     * Returns the size of an event without its previous entry. All versions of a key share the key's bytes, so only a
-     * deletion is charged for them.
+     * Returns the heap usage of an event, excluding the old value that the event replaces. The key's bytes are counted
+     * only for a deletion. For any other event, they are shared with the entry that is still in the store.
      */
     static HeapFootprint ofEvent(Event event) {
         return event.isDeletion()
@@ -124,7 +136,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
 
     private static HeapFootprint ofBytes(int length) {
         long array = (ARRAY_HEADER_BYTES + length + 7L) & -8;
-        // An array either fits within one heap region, or has whole regions to itself.
+        // Estimate the space that the array wastes with a region-based garbage collector. A small array cannot span two
+        // regions, and a large array occupies whole regions.
         long padded = array > REGION_BYTES
                 ? (array + REGION_BYTES - 1) & -REGION_BYTES
                 : REGION_BYTES / (REGION_BYTES / array);
@@ -132,8 +145,9 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     }
 
     /**
-     * Returns the size of the tree nodes that are copied when the events are applied. The history retains a tree only
-     * for some revisions, so all events between two such revisions share the cost of the copied nodes.
+     * Returns the heap usage of the key tree nodes that are copied in order to apply the events. The history retains a
+     * version of the tree only every few events. A node that is copied repeatedly between two retained versions
+     * survives only once, so its size is divided among the events in between.
      */
     private static HeapFootprint ofPaths(List<Event> events, int keys) {
         long sharing = Math.max(events.size(), RevisionHistory.EVENTS_PER_DERIVED_TREE);

@@ -35,8 +35,8 @@ final class KeyBackingArrayAccessor extends ByteOutput {
     }
 
     /**
-     * Keeps the array if it is the whole key. Of a {@link ByteOutput}'s methods, only {@code writeLazy} may retain its
-     * argument.
+     * Captures the array if it contains exactly the key's bytes. The other write methods capture nothing, because the
+     * contract of {@link ByteOutput} allows only {@code writeLazy} to retain its argument.
      */
     @Override
     public void writeLazy(byte[] array, int offset, int length) {

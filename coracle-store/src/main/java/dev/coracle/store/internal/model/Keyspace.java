@@ -65,8 +65,8 @@ public final class Keyspace {
     }
 
     /**
-     * Returns the keyspace that results from undoing those events that are in the key range. The events must have their
-     * previous entries.
+     * Returns a copy of this keyspace in which the given events are undone. Events whose keys are outside {@code span}
+     * are ignored. Each event must still include the entry that it replaced.
      */
     Keyspace before(List<Event> events, Span span) {
         KeyTree earlier = tree;

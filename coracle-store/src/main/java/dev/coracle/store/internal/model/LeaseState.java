@@ -5,11 +5,12 @@ import dev.coracle.store.Span;
 import org.pcollections.TreePSet;
 
 /**
- * A lease in the replicated state.
+ * A lease, as stored in the replicated state.
  *
- * @param leftMillis the lease's remaining time, as of its last command
- * @param stamp the log index of the lease's last command
- * @param ownedByKey whether a put with a TTL created the lease, in which case it ends when it has no key left
+ * @param leftMillis the time that the lease had left when a command last updated it
+ * @param stamp the log index of the last command that updated the lease's time
+ * @param ownedByKey whether the lease was created implicitly by a put with a TTL. Such a lease ends when its last key
+ *     is removed
  */
 public record LeaseState(
         long id, long ttlMillis, long leftMillis, long stamp, boolean ownedByKey, TreePSet<ByteString> keys) {

@@ -25,16 +25,22 @@ public final class RevisionHistory {
      */
     private static final int EVENT_OVERHEAD_BYTES = 600;
 
-    /** A new revision keeps its key tree if this many events have occurred since the last revision that kept one. */
+    /**
+     * The number of events between two revisions that permanently store their version of the key tree. The trees of the
+     * revisions in between are rebuilt on demand.
+     */
     private static final int EVENTS_PER_KEPT_TREE = 4096;
 
-    /** When a read derives an old revision, it caches a key tree after every this many events. */
+    /**
+     * The number of events between two cached key trees. A read of an old revision rebuilds that revision's tree by
+     * replaying events, and caches an intermediate tree at this interval.
+     */
     static final int EVENTS_PER_DERIVED_TREE = 32;
 
     private static final class Revision {
         /**
-         * The key tree, or null if it has not been kept or derived. Set at most once. The first revision in an array
-         * always has one.
+         * The keys and values as of this revision. Null unless they were stored when the revision was appended, or were
+         * rebuilt and cached by a later read. Set at most once. Never null for the first revision in the array.
          */
         volatile @Nullable Keyspace keys;
 
@@ -47,16 +53,20 @@ public final class RevisionHistory {
         /** The cumulative size of all events up to this revision. Only differences between revisions are meaningful. */
         final long total;
 
-        /** The cumulative {@link HeapFootprint} up to this revision, in three fields to save an object. */
+        /**
+         * The total {@link HeapFootprint} of all revisions up to this one. Its three components are stored in this
+         * field and the next two, which saves one object per revision.
+         */
         final long narrow;
 
         final long wide;
         final long padding;
 
         /**
-         * The event index that starts at this revision, or null until it is needed. It covers a whole block of
-         * revisions if this revision is the first of a block, and otherwise only this revision. No locking is needed,
-         * because concurrent readers build equal indexes.
+         * A lookup structure that lets watches skip irrelevant events, or null until it is first needed. Revisions are
+         * grouped into fixed-size blocks. For the first revision of a block, the structure covers the whole block. For
+         * any other revision, it covers only that revision. No locking is needed, because concurrent readers build
+         * equal structures.
          */
         volatile @Nullable WatchEventIndex index;
 
@@ -75,8 +85,8 @@ public final class RevisionHistory {
         }
 
         /**
-         * Caches a derived key tree unless one is set. Concurrent readers thus continue from the same tree, and their
-         * later trees share its nodes.
+         * Caches a rebuilt key tree for this revision, unless the revision already has a tree. Keeping the first tree
+         * makes concurrent readers continue from the same one, so the trees that they build next share nodes.
          */
         synchronized void keep(Keyspace derived) {
             if (keys == null) {
@@ -92,8 +102,8 @@ public final class RevisionHistory {
     private final Revision[] revisions;
 
     /**
-     * The heap usage of the events of the first revision in the array. These events are stored without the entries that
-     * they replaced.
+     * The heap usage of the events of {@code revisions[0]}. Unlike the events of later revisions, these events do not
+     * include the old values that they replaced.
      */
     private final HeapFootprint first;
 
@@ -128,7 +138,7 @@ public final class RevisionHistory {
         this.eventsSinceTree = eventsSinceTree;
     }
 
-    /** Returns a history with a single revision. The events must have no previous entries. */
+    /** Returns a history with a single revision. The events must not include the entries that they replaced. */
     public static RevisionHistory of(long revision, boolean compacted, Keyspace keys, List<Event> events) {
         Revision[] only = {new Revision(keys, events, 0, HeapFootprint.NONE)};
         return new RevisionHistory(only, footprintOf(events), 0, revision, revision, compacted, keys, 0);
@@ -151,7 +161,10 @@ public final class RevisionHistory {
         return compacted ? oldest : 0;
     }
 
-    /** Returns the size of all revisions except the oldest, which cannot be dropped. */
+    /**
+     * Returns the size in bytes that counts toward the history's size limit. The oldest revision is not counted,
+     * because it can never be dropped.
+     */
     public long bytes() {
         return at(newest).total - at(oldest).total;
     }
@@ -167,8 +180,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the revision to which the history must be compacted so that the later revisions use at most
-     * {@code maxBytes} of heap. The result is later than the oldest revision, unless the history has only one.
+     * Returns the revision up to which the history must be compacted, so that the remaining later revisions use at most
+     * {@code maxBytes} of heap. The result always drops at least one revision, unless the history has only one.
      */
     public long firstWithin(long maxBytes, Heap heap) {
         return firstFrom(
@@ -176,8 +189,9 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the oldest revision that will still be retained after the history has grown by another eighth of its size
-     * limit. Unless the history is nearly full, this is its oldest revision.
+     * Returns the oldest revision that is not about to be dropped. That revision will still be retained after the
+     * history has grown by an eighth of {@code limitBytes}. If the history is not nearly full, the result is simply the
+     * oldest revision.
      */
     public long firstLasting(long limitBytes) {
         return firstFrom(oldest, revision -> at(newest).total - revision.total <= limitBytes - limitBytes / 8);
@@ -202,8 +216,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns a rough upper bound on the heap that an earlier version of this history retains in addition to this
-     * version.
+     * Returns a rough upper bound on the extra heap that is used by keeping a reference to {@code earlier}, an older
+     * version of this history. The extra heap is taken by the revisions that this version has since dropped.
      */
     public long droppedSince(RevisionHistory earlier) {
         long dropped = revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
@@ -220,8 +234,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns a keyspace that matches the given revision within a key range. Keys outside the range may be from other
-     * revisions.
+     * Returns the keys in {@code span} as they were at the given revision. The result may also contain keys outside
+     * {@code span}, but those may reflect any revision and must not be used.
      */
     public Keyspace keysAt(long revision, Span span) {
         int place = placeOf(revision);
@@ -249,8 +263,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Rebuilds the keys of a recent revision by undoing events, starting from the current keys. This is used for
-     * readers that are only slightly behind, so that they do not cause key trees to be cached.
+     * Rebuilds the keys of a recent revision, by starting from the current keys and undoing the later events. Unlike
+     * replaying events forward, this caches no key trees. It is used for readers that are only slightly behind.
      */
     private Keyspace undoTo(int place, Span span) {
         Keyspace keys = newestKeys;
@@ -294,8 +308,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the index of the block that starts at revision {@code first}, or null if the history does not have the
-     * whole block.
+     * Returns the {@code WatchEventIndex} for the fixed-size block of revisions that starts at revision {@code first}.
+     * Returns null if some revisions of that block are not in the history.
      */
     @Nullable
     WatchEventIndex index(long first) {
@@ -305,7 +319,10 @@ public final class RevisionHistory {
         return indexAt(first, WatchEventIndex.REVISIONS);
     }
 
-    /** Returns the index of a single revision, or null if a block starts at that revision. */
+    /**
+     * Returns a {@code WatchEventIndex} that covers only the given revision. Returns null if the revision is the first
+     * in a fixed-size block of revisions, because it then stores the index for the whole block.
+     */
     @Nullable
     WatchEventIndex indexOfOne(long revision) {
         return revision % WatchEventIndex.REVISIONS == 0 ? null : indexAt(revision, 1);
@@ -322,8 +339,9 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns an event as clients see it. Events of the oldest revision lose their previous entries, because snapshots
-     * do not store those.
+     * Returns an event in the form in which it may be sent to clients. If the event belongs to the oldest revision, the
+     * old value that it replaced is removed. Snapshots do not store those old values, so a member that was restored
+     * from a snapshot could not supply them.
      */
     public Event visible(Event event) {
         return event.revision() == oldest ? event.withoutPrevious() : event;
@@ -337,7 +355,10 @@ public final class RevisionHistory {
         return start + (int) Objects.checkIndex(revision - oldest, newest - oldest + 1);
     }
 
-    /** Returns a history with the next revision appended. Must be called at most once on each version. */
+    /**
+     * Returns a new history that has one more revision than this one. This method must be called at most once per
+     * instance, because the new history writes into the array that it shares with this instance.
+     */
     public RevisionHistory append(Keyspace keys, List<Event> events) {
         int count = (int) (newest - oldest + 1);
         if (start + count == revisions.length) {
@@ -364,9 +385,9 @@ public final class RevisionHistory {
     RevisionHistory compact(long revision) {
         RevisionHistory rest = new RevisionHistory(
                 revisions, first, placeOf(revision), revision, newest, true, newestKeys, eventsSinceTree);
-        // The array still refers to the dropped revisions, so copy it once they take too much heap. The threshold is an
-        // eighth of the size of the retained revisions. It is a sixteenth if the new oldest revision has its key tree,
-        // because copying is then cheaper.
+        // The shared array still references the dropped revisions. Copy the retained revisions to a new array once the
+        // dropped ones use more than an eighth as much heap as the retained ones. Use a sixteenth instead if the new
+        // oldest revision already has its key tree, because the copy then does not have to rebuild that tree.
         long kept = rest.compactable().atMost();
         long allowed = at(revision).keys == null ? kept / 8 : kept / 16;
         return footprint().atMost() - kept > allowed ? rest.withNewArray() : rest;
@@ -388,8 +409,8 @@ public final class RevisionHistory {
         if (start == 0) {
             return new RevisionHistory(copy, first, 0, oldest, newest, compacted, newestKeys, eventsSinceTree);
         }
-        // Drop the previous entries of the oldest revision: clients never see them, and they may be as large as the
-        // store.
+        // Remove the replaced old values from the events of the oldest revision. Clients never see those values, and
+        // they may take as much memory as the whole store.
         List<Event> events =
                 copy[0].events().stream().map(Event::withoutPrevious).toList();
         copy[0] = new Revision(keysAt(oldest), events, copy[0].total, copy[0].sum());

@@ -73,7 +73,7 @@ final class StoreStateBuilder {
         return events;
     }
 
-    /** Returns the IDs of the leases whose time was updated, or that have ended. */
+    /** Returns the IDs of the leases whose remaining time this request has set, and of the leases that it has ended. */
     List<Long> timedLeases() {
         return timedLeases;
     }
@@ -242,7 +242,10 @@ final class StoreStateBuilder {
         return id;
     }
 
-    /** Sets the remaining time of a lease, counted from this log entry. */
+    /**
+     * Sets the remaining time of a lease, and records the index of the log entry that is being applied as the point
+     * from which that time counts.
+     */
     LeaseState stamp(LeaseState lease, long leftMillis) {
         LeaseState stamped = lease.withTime(leftMillis, index);
         leases = leases.plus(lease.id(), stamped);

@@ -17,15 +17,19 @@ public final class WatchHistoryScan {
     private static final int NEAR_REVISIONS = 32;
 
     /**
-     * The number of events above which a single revision gets its own {@link WatchEventIndex}. The index of the surrounding
-     * block of revisions may not help, because that block may be incomplete or too large to index.
+     * A revision with more than this number of events gets its own {@link WatchEventIndex}. Normally one index covers a
+     * fixed-size block of revisions. That is not always available, because the block may be incomplete or have too many
+     * events.
      */
     private static final int FEW_EVENTS = 16;
 
     private final RevisionHistory history;
     private final Span span;
 
-    /** The first revision of the block that {@link #untouched} describes. */
+    /**
+     * The first revision of the fixed-size block of revisions that is being scanned. {@link #untouched} has a bit set
+     * for each revision in that block that is known to have no event in the watched key range.
+     */
     private long block = -1;
 
     private BitSet untouched = new BitSet(0);
@@ -35,7 +39,10 @@ public final class WatchHistoryScan {
         this.span = span;
     }
 
-    /** Returns all events of a revision, or an empty list if the index shows that none is in the key range. */
+    /**
+     * Returns the events of a revision, without filtering them by key. Returns an empty list instead if a
+     * {@code WatchEventIndex} shows that none of the events is in the watched key range.
+     */
     public List<Event> eventsAt(long revision) {
         int position = (int) (revision % WatchEventIndex.REVISIONS);
         if (block != revision - position) {

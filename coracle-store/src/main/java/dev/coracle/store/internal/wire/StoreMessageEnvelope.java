@@ -62,7 +62,10 @@ final class StoreMessageEnvelope {
         return present(position < bytes.size() ? bytes.get(position) : null, "bytes");
     }
 
-    /** Returns the enum constant whose ordinal is the number at the given position. */
+    /**
+     * Reads the number at the given position in this message's list of numbers, and returns the enum constant with that
+     * ordinal.
+     */
     <E> E constant(int position, E[] constants) {
         long number = number(position);
         return present(number >= 0 && number < constants.length ? constants[(int) number] : null, "constant");
@@ -92,7 +95,10 @@ final class StoreMessageEnvelope {
         }
     }
 
-    /** The envelope's codec. It also writes empty byte strings, because they are identified by position. */
+    /**
+     * The protobuf codec for the envelope. Unlike a proto3 codec, it does not omit empty byte strings, because a byte
+     * string's position in the list determines its meaning.
+     */
     private static final Codec<StoreMessageEnvelope> CODEC = new Codec<>(Presence.EXPLICIT) {
         @Override
         protected void write(StoreMessageEnvelope message, ProtobufWriter out) throws IOException {

@@ -21,8 +21,8 @@ public record Booking(Kind kind, Payment payment, Stamp entry, Stamp debit) {
         CREDIT,
         REFUND,
         /**
-         * The refund of a returned payment that the recipient may have applied before the recipient's group was
-         * deleted.
+         * The refund of a payment whose recipient group was deleted. The refund is doubtful because the recipient may
+         * have credited the payment before it was deleted.
          */
         DOUBTFUL_REFUND
     }
@@ -32,7 +32,7 @@ public record Booking(Kind kind, Payment payment, Stamp entry, Stamp debit) {
      */
     public record Stamp(long index, long timeMillis) {}
 
-    /** Returns the debit that this credit or refund settles. */
+    /** Returns the original debit of the payment. This booking must be the payment's credit or refund. */
     Booking cause() {
         return new Booking(Kind.DEBIT, payment, debit, debit);
     }

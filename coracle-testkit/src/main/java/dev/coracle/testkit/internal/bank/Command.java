@@ -10,7 +10,10 @@ public sealed interface Command {
 
     record Cancel(Payment payment) implements Command {}
 
-    /** A command that settles a debit, as a credit to the recipient or a refund to the sender. */
+    /**
+     * A command that completes a payment after the sender's account was debited. It either credits the recipient or
+     * refunds the sender.
+     */
     record Settle(Booking.Kind kind, Booking debit) implements Command {}
 
     /** A query that returns the account's journal. */

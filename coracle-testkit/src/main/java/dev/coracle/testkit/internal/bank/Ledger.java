@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * and deletions. Guarded by the {@link Audit}.
  */
 final class Ledger {
-    /** The value of {@link Life#moment} for groups that have lost no data since the last audit. */
+    /**
+     * The value of {@link Life#moment} for a group that has lost no data since the last audit. A restore or recovery
+     * gives a group a different value. Groups with equal values must agree on the messages between them.
+     */
     private static final int PRESENT = 0;
 
     /** The expected contents of a backup. */
@@ -33,16 +36,28 @@ final class Ledger {
 
         final Map<String, Life> lives = new TreeMap<>();
 
-        /** The groups that existed when the backup finished, except those that were being deleted. */
+        /**
+         * The groups that existed when the backup finished, by name. Groups that were being deleted at that time are
+         * left out.
+         */
         final Map<String, Life> lastLives = new TreeMap<>();
 
-        /** The number of group incarnations ({@link Life}) that had been created when the backup finished. */
+        /**
+         * The number of {@link Life} objects that had been created when the backup finished. A new one is created
+         * whenever a group is created, restored or recovered.
+         */
         int begun;
 
-        /** Whether all groups agreed on the messages between them while the backup was taken. */
+        /**
+         * Whether the backup is consistent across groups, so that senders and recipients agree on which messages were
+         * delivered.
+         */
         boolean agrees;
 
-        /** The {@link Life#moment} that was assigned to the latest restore of this backup. */
+        /**
+         * The {@link Life#moment} value that was assigned when the whole cluster was last restored from this backup.
+         * Groups that share this value were restored to the same point in time.
+         */
         int moment;
     }
 
@@ -54,10 +69,13 @@ final class Ledger {
 
     private final Map<Backup, Contents> backups = new HashMap<>();
 
-    /** For each journal line, the group incarnation that first booked it. */
+    /**
+     * Maps each booking to the group in whose journal it first appeared. A group is a new {@code Life} after each
+     * restore or recovery.
+     */
     private final Map<Booking, Life> authors = new LinkedHashMap<>();
 
-    /** The groups that a restore of the whole cluster has not restored yet. */
+    /** While the whole cluster is being restored, the names of the groups that have yet to be restored. */
     private final Set<String> awaited = new TreeSet<>();
 
     /** The backup from which the whole cluster was last restored; null if there has been no such restore. */
@@ -104,8 +122,8 @@ final class Ledger {
             life.isHeld = true;
             life.moment = ++moments;
         } else if (before != null && before.key > life.key) {
-            // A host is starting a replica from an earlier restore that a newer one has replaced. Keep the newer one
-            // current.
+            // A host is starting a replica from an earlier restore of this group, but the group has been restored again
+            // since. Leave the result of the newer restore in the map of current groups.
             return life;
         } else if (life.origin instanceof Change.Restore restore) {
             Contents contents = contentsOf(restore.backup());
@@ -125,8 +143,8 @@ final class Ledger {
     }
 
     /**
-     * Checks whether a restore brought back this debit although a message gap check has reported its recipient as
-     * deleted.
+     * Checks whether a restore has brought back a debit whose recipient no longer exists. This requires that the
+     * operator's check for lost messages has reported the recipient's group as deleted.
      */
     boolean isRestoredForGoneGroup(Booking debit) {
         return !isCurrent(authorOf(debit))
@@ -139,8 +157,8 @@ final class Ledger {
     }
 
     /**
-     * Checks whether a group that contained this journal line was deleted, and a later message gap check reported that
-     * it cannot check deleted groups.
+     * Checks whether a booking was in the journal of a group that has since been deleted. The deletion counts only if
+     * the operator's check for lost messages has subsequently warned that it cannot check deleted groups.
      */
     boolean wasDeleted(Booking line) {
         Life author = authorOf(line);
@@ -159,20 +177,21 @@ final class Ledger {
                 findings.add(life + " is a copy that was not released, and has booked " + line);
             }
         } else if (authorOf(line).isCopy() && !authorOf(line).name.equals(life.name)) {
-            // The same timer fired in a restored copy of a group and in the original, at the same log index and time.
-            // The two journal lines are indistinguishable, so exclude them from the audit.
+            // A timer has fired both in a group and in a restored copy of that group, at the same log index and time.
+            // The two resulting bookings are equal, so the audit cannot tell them apart and must ignore them.
             findings.excuse(line);
         }
-        // Skip the comparison while a faulty release is on trial, because it may book anything before it stops. The
-        // next audit reads the journal that actually took effect.
+        // Skip the comparison while a deliberately faulty release is deployed, because that release may make arbitrary
+        // bookings before it is stopped. The next audit reads the journal as it finally turned out.
         if (!findings.isInTrial()) {
             compare(life, journal, Math.min(life.journal.size(), journal.size()) - 1);
         }
     }
 
     /**
-     * Checks that {@code journal} matches the group's recorded journal from position {@code first} on, and records any
-     * additional lines.
+     * Compares {@code journal} with the journal that this ledger has recorded for the group, starting at position
+     * {@code first}. Reports a violation if they differ. If {@code journal} is longer, its extra bookings are added to
+     * the recorded journal.
      */
     void compare(Life life, List<Booking> journal, int first) {
         for (int place = Math.max(0, first); place < journal.size(); place++) {
@@ -223,7 +242,10 @@ final class Ledger {
         return Objects.requireNonNull(backups.get(backup));
     }
 
-    /** Checks whether a restore or a recovery could explain why two groups disagree on the messages between them. */
+    /**
+     * Checks whether two groups may legitimately disagree on which messages were delivered between them. That is the
+     * case if a restore or a recovery has left them at different points in time.
+     */
     boolean mayDisagree(String sender, String recipient) {
         return momentOf(sender) != momentOf(recipient);
     }
@@ -268,8 +290,8 @@ final class Ledger {
     }
 
     /**
-     * Checks whether a journal line belongs to an account that the operator has discarded entirely. Accounts with the
-     * same name are distinguished by their first lines.
+     * Checks whether a booking belongs to an account that the operator has discarded entirely. A newer account may have
+     * the same name. It counts as a different account if its first booking is different.
      */
     boolean isOfClosedAccount(Booking line) {
         Life author = authorOf(line);

@@ -130,7 +130,10 @@ public final class CallTracker {
         });
     }
 
-    /** Records that an API method was called, for test coverage. Unlike {@code watch}, it checks no deadline. */
+    /**
+     * Records that the named API method was called, so that tests can check which methods a simulation has covered.
+     * Unlike {@code watch}, this method does not check that the call ends in time.
+     */
     public void note(String name) {
         made.add(name);
     }

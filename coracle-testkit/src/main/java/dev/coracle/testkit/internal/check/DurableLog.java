@@ -57,7 +57,10 @@ public final class DurableLog {
         this.reader = new WalReader(disk, directory, new MemberRecords())::refresh;
     }
 
-    /** Creates a log that is populated externally. Each refresh runs {@code reader}, which adds the new records. */
+    /**
+     * Creates a log whose records are supplied by the caller. Each call of {@code refresh} runs {@code reader}, which
+     * must add the records that have become durable.
+     */
     DurableLog(Runnable reader, Listener listener) {
         this.listener = listener;
         this.reader = reader;
@@ -77,7 +80,10 @@ public final class DurableLog {
         return Math.max(0, lastIndex);
     }
 
-    /** Returns the last entry, or the snapshot if no entry follows it. */
+    /**
+     * Returns the term and index of the last entry. If no entry follows the snapshot, returns the snapshot's term and
+     * index.
+     */
     public EntryId last() {
         return new EntryId(lastIndex == baseIndex ? baseTerm : term(lastIndex), lastIndex());
     }
@@ -171,8 +177,9 @@ public final class DurableLog {
             Fields field = new Fields(entry.bytes, entry.at, entry.end);
             for (int from = field.at; field.next(); from = field.at) {
                 if (field.number == CONTEXT_FIELD && field.value >= Long.BYTES) {
-                    // Hash only the timestamp in the entry's context. The "skipped" flag that follows it is present
-                    // only on some members.
+                    // Of the entry's context field, hash only the timestamp at the start. The timestamp may be followed
+                    // by a "skipped" flag. Only some members have that flag, so including it would make equal entries
+                    // hash differently.
                     checksum.update(field.message().remaining().limit(Long.BYTES));
                 } else {
                     checksum.update(entry.bytes, from, field.at - from);

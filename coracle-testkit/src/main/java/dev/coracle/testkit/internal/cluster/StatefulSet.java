@@ -100,8 +100,9 @@ public final class StatefulSet {
     }
 
     /**
-     * Checks whether the cluster is expected to recover automatically if this pod loses its volume, possibly not for
-     * the first time.
+     * Checks whether the cluster should still recover without an operator if the pod on this host loses its volume now.
+     * The same pod may lose its volume repeatedly. A different pod may lose its volume only after the cluster is fully
+     * healthy again.
      */
     public boolean canAffordToLose(int host) {
         return victim == NOBODY || victim == host || (!removing && isWhole());

@@ -71,18 +71,19 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             waiting.call("resume-moves", () -> fleet.client().resumeMoves());
             waiting.untilNone("going back on machine " + machine, () -> {
                 warned.addAll(warningGroups());
-                // Repair the replicas that refuse the previous release because the faulty release led their group under
-                // the same version number.
+                // Some replicas refuse to run on the previous release, because the faulty release has led their group
+                // under the same version number. Repair those replicas.
                 stoppedOn(machine).forEach(repairs::mend);
-                // Replace the replicas that withhold their effects because the faulty release wrote their snapshot.
+                // Some replicas do not carry out their effects (events, messages and timers), because they started from
+                // a snapshot that the faulty release wrote. Replace those replicas.
                 fleet.sightings().stream()
                         .filter(replica -> replica.machine() == machine && replica.withholdsEffects())
                         .forEach(repairs::replace);
                 List<RaftStatus> unready = fleet.unready(machine);
                 if (unready.toString().contains("start the previous one")
                         && stoppedOn(machine).isEmpty()) {
-                    // The replica whose effects differed has moved to another host, so a restart is enough to make this
-                    // host ready.
+                    // The host is unready because one of its replicas computed wrong effects, but that replica has
+                    // since moved to another host. A restart is therefore enough to make this host ready.
                     fleet.restart(machine);
                 }
                 return unready;
@@ -96,8 +97,9 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
     }
 
     /**
-     * Creates new replicas on a host that runs a faulty release with an unchanged version number. Checks that no such
-     * replica becomes ready after replaying old commands with different effects.
+     * Deploys a faulty release on a host without changing the version number, and has that host create new replicas.
+     * The new replicas replay old commands, for which the faulty release may compute different events, messages or
+     * timers. Checks that no replica becomes ready if that has happened.
      */
     private void tryOnNewReplicas(int machine, Release wrong, SplittableRandom random) {
         // Skip the check after an earlier faulty release, because the voters' own effects may then differ from the log.
