@@ -49,8 +49,9 @@ final class ChainReader {
     private final @Nullable SyncedMark mark;
 
     /**
-     * The position in {@code segments} of the segment that contains the last recorded sync. It equals the list's size
-     * if that segment would come directly after the last one, and is -1 if it is otherwise not in the list.
+     * The index in {@code segments} of the segment in which the last recorded sync ended. If that segment is missing
+     * from the list, the value is the list's size if the segment would directly follow the last one, and -1 in any
+     * other case.
      */
     private final int markedSegment;
 
@@ -202,9 +203,11 @@ final class ChainReader {
     }
 
     /**
-     * Returns the highest commit index found in valid records that lie well beyond a torn tail, or 0 if there are none.
-     * The log was durable up to that index, so it is corrupt if it now ends earlier. Only records more than
-     * {@code maxBatchBytes} after the damage are considered.
+     * Returns a log index up to which the log must have been durable, or 0 if there is no evidence of one. If the
+     * readable log ends before this index, its damaged tail is corruption rather than an interrupted write.
+     *
+     * <p>The result is the highest commit index in the valid records that lie more than {@code maxBatchBytes} after the
+     * damage.
      */
     long provenIndex() {
         return provenIndex;
@@ -260,7 +263,8 @@ final class ChainReader {
             throw corrupt("a checksum record only at the head of a segment", "one behind it");
         }
         int checksum = reader().checksum();
-        // The first remaining segment's checksum record cannot be verified if earlier segments have been deleted.
+        // A segment's checksum record holds the checksum of all earlier segments. For the first segment that is read,
+        // it cannot be verified if earlier segments have been deleted.
         boolean known = opened > 1 || segment.name().sequence() == 0;
         if (known && checksum != reader().running()) {
             throw corrupt(
@@ -347,7 +351,10 @@ final class ChainReader {
         }
     }
 
-    /** Returns the highest commit index in the checksum-verified records from offset {@code from} on. */
+    /**
+     * Scans a segment between two offsets for records with valid checksums, and returns the highest commit index that
+     * those records contain.
+     */
     private static long provenIndex(Segment segment, long from, long to) throws IOException {
         long highest = 0;
         SegmentReader behind = new SegmentReader(segment.file(), 0);
@@ -368,7 +375,7 @@ final class ChainReader {
                 return SnapshotRecordCodec.INSTANCE.decode(data.array()).index();
             }
         } catch (CodecException e) {
-            // A record that cannot be decoded proves nothing.
+            // Ignore a record that cannot be decoded. It gives no evidence of a commit index.
         }
         return 0;
     }

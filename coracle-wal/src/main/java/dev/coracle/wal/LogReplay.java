@@ -44,7 +44,10 @@ final class LogReplay {
          */
         private final TermIndex terms;
 
-        /** Whether the log starts after a snapshot, so that no entry at or below the base index can be replaced. */
+        /**
+         * Whether this log starts directly after a snapshot. If so, a later record cannot overwrite any entry that the
+         * snapshot covers.
+         */
         private final boolean afterSnapshot;
 
         private final EntryIndex places = new EntryIndex();
@@ -80,8 +83,8 @@ final class LogReplay {
     private Log log;
 
     /**
-     * The log as it was before a leader's snapshot that is not yet committed, or null. It is restored if that snapshot
-     * is never committed.
+     * The log as it was before it was replaced by a snapshot from a leader. The replay goes back to this log if that
+     * snapshot is never committed. Null unless such a snapshot is waiting to be committed.
      */
     private @Nullable Log interrupted;
 
@@ -198,13 +201,17 @@ final class LogReplay {
         return endsInterrupted;
     }
 
-    /** Returns the log's terms, starting at the first index whose term is known. */
+    /**
+     * Returns the terms of the log's entries as a list of entry IDs. The list starts at the first index whose term is
+     * known.
+     */
     List<EntryId> knownTerms() {
         long base = log.baseIndex();
         if (base == 0 || log.afterSnapshot) {
             return log.terms.toList();
         }
-        // The base entry's term is unknown, because its segment has been deleted.
+        // Start at the log's first entry. The term of the entry before it is unknown, because the segment that held
+        // that entry has been deleted.
         return base == log.lastIndex() ? List.of() : log.terms.listBehind(new EntryId(log.term(base + 1), base + 1));
     }
 
@@ -243,7 +250,8 @@ final class LogReplay {
             if (log.afterSnapshot || index == 0) {
                 throw records.corrupt("an entry above index " + log.baseIndex(), "index " + index);
             }
-            // The oldest remaining segment starts by overwriting entries of a deleted segment.
+            // This entry overwrites an index from before the oldest remaining segment, whose original entry was in a
+            // deleted segment. Restart the log at this entry.
             log = new Log(new EntryId(0, index - 1), false);
         }
         if (state.commit() > log.lastIndex()) {
@@ -277,7 +285,10 @@ final class LogReplay {
         log.terms.append(index, entry.term());
     }
 
-    /** Rereads an earlier entry from its file. That is cheap, because few entries are ever written twice. */
+    /**
+     * Reads the entry that was previously written at the given index from its segment file, or returns null if there is
+     * none. This is needed only when an index is written twice, which is rare, so the cost of the read does not matter.
+     */
     private @Nullable Entry written(long index) throws StorageException {
         log.places.flushed(records.segment(), records.offset());
         try {
@@ -315,9 +326,9 @@ final class LogReplay {
         if (id.index() < log.baseIndex() || log.contains(id)) {
             return;
         }
-        // Compare with the commit index of the second-to-last hard state rather than the last. etcd 3.4 writes the hard
-        // state that commits a received snapshot before the snapshot's record, so the last one may already refer to
-        // this snapshot.
+        // A snapshot must not conflict with an entry that was already committed. To decide what was committed, use the
+        // second-to-last hard state. etcd 3.4 writes the hard state that commits a received snapshot before the
+        // snapshot's record, so the last hard state may already include this snapshot.
         if (id.index() <= log.lastIndex() && id.index() <= earlierCommit) {
             throw records.corrupt(
                     "a snapshot of term " + log.term(id.index()) + " at the committed index " + id.index(),

@@ -53,7 +53,8 @@ public record WalLocation(Path directory, Path log, Path snapshots, boolean hasS
         candidates.add(directory);
         for (Path below : List.of(Path.of(LOG), Path.of("member", LOG))) {
             if (names.contains(below.getName(0).toString())) {
-                // Fail on a link to an unmounted volume, instead of reporting that there is no log.
+                // realPath() throws if this is a dangling symbolic link, such as one to an unmounted volume. That error
+                // is more helpful than reporting that there is no log.
                 disk.realPath(directory.resolve(below.getName(0)));
                 candidates.add(directory.resolve(below));
             }

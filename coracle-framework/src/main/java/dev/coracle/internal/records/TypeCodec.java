@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The implementation of {@link Codec#ofType}. A value is encoded exactly as it would be as a record component in a
  * {@link RecordCodec}.
  */
-@SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
+@SuppressWarnings("NullAway") // NullAway misses that the value type is nullable.
 public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
     private static final TypeEncoding VOID = new TypeEncoding.Sized<Object>(
             (out, value) -> {

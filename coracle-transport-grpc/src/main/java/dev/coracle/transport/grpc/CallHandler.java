@@ -31,8 +31,8 @@ public interface CallHandler {
         }
 
         /**
-         * Signals that the response may take a long time, so that the caller's other requests in the same batch do not
-         * wait for it.
+         * Signals that the response to this request may take a long time. If the request arrived in a batch, the
+         * responses to the batch's other requests are then sent without waiting for this one.
          */
         default void waits() {}
 
@@ -47,11 +47,12 @@ public interface CallHandler {
     }
 
     /**
-     * Handles one request, and completes it through the responder immediately or later. This method runs on one of a
-     * few transport threads, so slow work must be handed to another thread. If it throws, the caller gets an unknown
-     * outcome.
+     * Handles one request. The handler must complete the request through {@code responder}, either immediately or
+     * later. This method runs on one of a few transport threads, so slow work must be handed to another thread. If this
+     * method throws, the caller is told that the outcome is unknown.
      *
-     * @param fromOrZero the caller's node ID as accepted by {@link Admission#admitCall}, or 0 if it claims none
+     * @param fromOrZero the caller's node ID, which {@link Admission#admitCall} has accepted, or 0 if the caller sent
+     *     no ID
      * @param kind the kind of request
      * @param request the request's bytes, which the handler may keep
      */

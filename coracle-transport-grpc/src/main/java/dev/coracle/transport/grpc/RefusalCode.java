@@ -12,7 +12,10 @@ public enum RefusalCode {
     GROUP,
     /** The caller expected a node with a different ID at this address. */
     RECEIVER,
-    /** The caller's ID is already known with a different data directory, or is the receiver's own ID. */
+    /**
+     * The caller's node ID belongs to another node. Either the receiver knows a different data directory for that ID,
+     * or the ID is the receiver's own.
+     */
     INCARNATION,
     /** The caller has been removed from the cluster. */
     REMOVED,

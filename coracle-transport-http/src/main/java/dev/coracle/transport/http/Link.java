@@ -28,10 +28,10 @@ final class Link {
 
     private volatile boolean active;
 
-    // Used only by the node's event loop.
+    // The messages that were queued since the last flush. Used only by the node's event loop.
     private List<Queued> outbox = new ArrayList<>();
 
-    // Used only by the network event loop.
+    // The following fields are used only by the network event loop.
     private final StreamWriter appendWriter;
     private final StreamWriter messageWriter;
     private final StreamReader appendReader;

@@ -55,7 +55,7 @@ final class MessageFrames {
         }
     }
 
-    /** Decodes a single message from the start of a longer body. */
+    /** Decodes the single Raft message at the start of an HTTP body, and leaves the rest of the body unread. */
     static final class HeadDecoder extends FrameDecoder {
         private final Codec<Message> codec;
         private final List<Message> decoded = new ArrayList<>(1);
@@ -66,7 +66,10 @@ final class MessageFrames {
             this.codec = codec;
         }
 
-        /** Consumes bytes up to the end of the message, and returns it, or {@code null} if it is still incomplete. */
+        /**
+         * Consumes bytes from the buffer up to the end of the message. Returns the decoded message, or {@code null} if
+         * more bytes are needed.
+         */
         @Nullable
         Message decode(ByteBuf in) throws CodecException {
             decode(in, decoded);

@@ -14,8 +14,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends messages by POST to a peer that has not opened a stream for them. They are sent sequentially on one connection,
- * which preserves their order. A failed message is dropped.
+ * Sends Raft messages to a peer as individual HTTP POST requests, for use while the peer has not opened a stream. The
+ * requests are sent one at a time on a single connection, which preserves their order. A message whose request fails is
+ * dropped.
  */
 final class Poster {
     private static final String CONTENT_TYPE = "application/protobuf";
@@ -194,7 +195,7 @@ final class Poster {
             Queued lost = underWay;
             underWay = null;
             if (lost == null && open != null) {
-                // The peer closed an idle connection.
+                // No message was in flight, so the peer has merely closed an idle connection. This is not a failure.
                 pump();
                 return;
             }

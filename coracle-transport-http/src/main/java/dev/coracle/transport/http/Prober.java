@@ -57,8 +57,8 @@ final class Prober {
 
     private final class Probe extends ClientConnection {
         /**
-         * The timer that starts the next probe and ends this one. The round-trip time is measured as the decrease in
-         * this timer's remaining delay.
+         * The timer that ends this probe and starts the next one. The timer also serves as a clock: the round-trip time
+         * is the amount by which its remaining delay has decreased between the request and the response.
          */
         private final ScheduledFuture<?> nextProbe;
 

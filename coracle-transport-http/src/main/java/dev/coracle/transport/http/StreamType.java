@@ -9,7 +9,7 @@ enum StreamType {
     /** The stream that can carry any message. */
     MESSAGES("message");
 
-    /** The name of this stream type in a request's path. */
+    /** The URL path segment that identifies this stream type in the HTTP request that opens a stream. */
     final String path;
 
     StreamType(String path) {

@@ -20,7 +20,7 @@ public final class EtcdDump {
     public enum Outcome {
         /** etcd would read the log without an error. */
         SOUND,
-        /** etcd would report an error. */
+        /** etcd would fail with an error while reading the log. */
         DAMAGED,
         /** etcd would find no log. */
         NO_LOG

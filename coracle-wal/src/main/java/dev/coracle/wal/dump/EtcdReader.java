@@ -40,7 +40,7 @@ final class EtcdReader implements Closeable {
     private record Name(String file, long sequence, long index) {}
 
     /**
-     * The values that etcd's {@code ReadAll} returns in addition to the entries.
+     * The outcome of reading a log as etcd's {@code ReadAll} does. The entries themselves are not included.
      *
      * @param metadata the log's metadata, or an empty array if there is none
      * @param state the last hard state
@@ -82,7 +82,8 @@ final class EtcdReader implements Closeable {
     }
 
     /**
-     * Opens the segments from the one that contains the given snapshot.
+     * Opens a log for reading from the snapshot position {@code start}. This opens the segment that contains that
+     * position, and all later segments.
      *
      * @throws EtcdReaderException if etcd would refuse to open the log
      */
@@ -184,8 +185,8 @@ final class EtcdReader implements Closeable {
     }
 
     /**
-     * Returns a result that has an error and no entries. Like etcd, this discards all entries that were read before the
-     * error.
+     * Returns the result for a read that has failed with the given error. As in etcd, the result has no entries, even
+     * if some were read before the error.
      */
     private Result failed(String error, HardState known) {
         records = 0;
@@ -308,7 +309,7 @@ final class EtcdReader implements Closeable {
         return new DumpProtobuf(decoder.bytes(), message, decoder.dataFrom(), decoder.dataTo());
     }
 
-    /** Creates the panic that etcd raises if a record with a valid checksum cannot be decoded. */
+    /** Creates the exception that stands for etcd's panic when a record has a valid checksum but cannot be decoded. */
     private static EtcdReaderException panic(EtcdReaderException cause) {
         return EtcdReaderException.panic("unmarshal should never fail (" + cause.text() + ")");
     }

@@ -34,11 +34,13 @@ final class GroupReader {
                 page.fill(files.read(group.key(), file, file.spanOf(page.next())));
             } catch (GroupStorageException e) {
                 if (group.fileOf(page.next()) == null) {
-                    // The entries were released during the read, and housekeeping has deleted their file.
+                    // The requested entries were compacted during this read, and the background maintenance has deleted
+                    // their file.
                     return List.of();
                 }
-                // Fail the group only if no snapshot covers the unreadable entry. Otherwise, a leader can send the
-                // snapshot instead.
+                // Mark the group as failed only if the error is permanent, and no snapshot covers the unreadable entry.
+                // If a snapshot covers the entry, the group can continue, because a leader can send that snapshot to
+                // followers instead.
                 if (!e.isTemporary() && page.next() > group.coveredIndex()) {
                     group.setFailure(e);
                 }
@@ -48,7 +50,10 @@ final class GroupReader {
         return page.entries();
     }
 
-    /** Recovers a group's log. A failed group becomes usable again if all its entries can now be read. */
+    /**
+     * Recovers a group's log. If the group was marked as failed after a storage error, this method reads all its
+     * entries again, and clears the failure if that succeeds.
+     */
     LogStore.Recovered recover(GroupLog group) throws GroupStorageException {
         GroupImage image = group.copy();
         EntryChain chain = image.chain();
@@ -64,7 +69,7 @@ final class GroupReader {
                 image.state(), snapshot, chain.terms().listBehind(snapshot.id()), chain.lastIndex());
     }
 
-    /** Reads a group's entries, and returns the snapshot from which it would start. */
+    /** Checks that all of a group's log entries can be read. Returns the snapshot from which the group would start. */
     SnapshotMetadata verify(GroupLog group) throws GroupStorageException {
         GroupImage image = group.copy();
         verify(group.key(), image.chain());

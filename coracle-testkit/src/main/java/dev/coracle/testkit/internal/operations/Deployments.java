@@ -102,7 +102,9 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
      * timers. Checks that no replica becomes ready if that has happened.
      */
     private void tryOnNewReplicas(int machine, Release wrong, SplittableRandom random) {
-        // Skip the check after an earlier faulty release, because the voters' own effects may then differ from the log.
+        // Record each group's commit index, to check later that the effects of those entries have not changed. Record
+        // nothing if a faulty release was deployed before, because even the voters' effects may then differ from the
+        // digests in the log.
         Map<String, Long> past = fleet.hadMistake()
                 ? Map.of()
                 : fleet.sightings().stream()
@@ -138,10 +140,11 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
     }
 
     /**
-     * Checks that no ready replica on a machine has produced different effects for entries that were committed before
-     * the trial.
+     * Checks that a faulty release has not changed the outcome of old commands on a machine. No ready replica there may
+     * report that its effects (events, messages and timers) differ from the log's digests for an entry that was
+     * committed before the deployment.
      *
-     * @param past the commit index of each group before the trial
+     * @param past the commit index of each group before the faulty release was deployed
      */
     private void requireSamePast(int machine, Map<String, Long> past) {
         for (Map.Entry<String, Long> group : new TreeMap<>(past).entrySet()) {
@@ -157,8 +160,9 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
     }
 
     /**
-     * Checks whether a replica reports different effects at or before {@code index}. A difference that a snapshot
-     * covers is ignored, because the leader's snapshot may have replaced the differing state.
+     * Checks whether a replica warns that its effects (events, messages and timers) differ from the log's digests at or
+     * before {@code index}. A mismatch at or before the replica's snapshot index is ignored, because a snapshot from
+     * the leader may have replaced the wrong state.
      */
     private static boolean differsUpTo(RaftStatus replica, long index) {
         Matcher warning = LAST_DIFFERING.matcher(replica.warnings().toString());
@@ -194,8 +198,9 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
     }
 
     /**
-     * Sends a poison message that stops its recipient. Then restarts all hosts with a fixed release and with the
-     * setting to skip that entry, although the fixed release could apply it.
+     * Tests the skipping of a log entry. First sends a message that triggers a bug, and thus stops the recipient's
+     * replicas. Then restarts all hosts with a release in which the bug is fixed. The hosts are also configured to skip
+     * the message's log entry, even though the fixed release could apply it.
      */
     boolean skipEntry(SplittableRandom random) {
         return groups.withEverything(() -> {
@@ -210,8 +215,9 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             waiting.attempt(
                     "provoking a bug of " + recipient, () -> business.provoke(fleet.client(), sender, recipient, bug));
             Optional<String> entry = Optional.empty();
-            // Give up after a few tries: a message gap may be blocking the message. The fixed release will then apply
-            // it.
+            // Wait for the message to stop the recipient, but give up after a few tries. The message may be
+            // undeliverable for now, because earlier messages were lost. In that case nothing is skipped, and the fixed
+            // release applies the message later.
             for (int tries = 0; tries < 10 && entry.isEmpty(); tries++) {
                 waiting.pause(5);
                 entry = fleet.sightings(recipient).stream()
@@ -226,7 +232,8 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             fleet.machines().forEach(fleet::awaitReady);
             read(recipient);
             if (random.nextInt(3) == 0) {
-                // Force a recovery now, because a random one would rarely happen before the group's next snapshot.
+                // Sometimes recover the group from one replica right now, while the skipped entry is still in its log.
+                // A randomly scheduled recovery would rarely happen before the group's next snapshot.
                 repairs.recover(recipient, random);
             }
             return entry.isPresent();

@@ -164,8 +164,8 @@ final class Fleet implements AutoCloseable {
     }
 
     /**
-     * Runs a release on the first machine alone, without clients or an audit. Returns the status of its groups, and
-     * then discards that cluster.
+     * Starts a temporary single-host cluster with the given release on the first machine, without clients or an audit.
+     * Then stops and wipes that cluster, and returns the status that its groups had.
      */
     List<GroupStatus> tryAlone(Release tried) {
         replaceClient(List.of(site.address(1)));
@@ -187,7 +187,10 @@ final class Fleet implements AutoCloseable {
         waiting.untilNone("the start of machine " + machine, () -> unready(machine));
     }
 
-    /** Returns a list with the status of a machine's host if the host is not ready, or an empty list if it is ready. */
+    /**
+     * Returns the status of the host on a machine as a one-element list if that host is not ready. Returns an empty
+     * list if the host is ready.
+     */
     List<RaftStatus> unready(int machine) {
         RaftStatus status =
                 waiting.get(site.within(machine, host -> host.memberStatus().join()));
@@ -241,12 +244,12 @@ final class Fleet implements AutoCloseable {
                 .orElse(0L);
     }
 
-    /** Makes a replica fail from its next start on. */
+    /** Marks a replica as damaged, so that it fails the next time that it starts, and at every later start. */
     void damage(Sighting replica) {
         damaged.add(Objects.requireNonNull(replicas.get(new Place(replica.machine, replica.status.name()))));
     }
 
-    /** Cancels the planned damage for those replicas of a group that have not restarted yet. */
+    /** Undoes {@code damage} for all replicas of a group, so that their future starts succeed. */
     void endDamage(String group) {
         damaged.removeIf(replica -> replica.group().equals(group));
     }

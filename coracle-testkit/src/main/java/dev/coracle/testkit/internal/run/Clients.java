@@ -154,7 +154,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         private boolean lastSucceeded;
         private @Nullable ClientSession<Numbered<C>, Numbered<R>> session;
 
-        /** The member or {@code RaftClient} through which {@code session} was opened. */
+        /** The member or {@code RaftClient} through which this client's current session was opened. */
         private @Nullable Proposer<?, ?> opener;
 
         private long nextSequence = 1;
@@ -236,7 +236,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                     () -> endOnce.accept(() -> recordFailure(operation, false)));
         }
 
-        @SuppressWarnings("NullAway") // The value is null only if R allows null.
+        @SuppressWarnings("NullAway") // result.value() is null only if R is nullable.
         private void recordResult(int operation, Numbered<R> result) {
             lastSucceeded = true;
             history.ok(operation, result.value(), processes.time().toNanos());

@@ -38,8 +38,9 @@ final class HostScenarios extends FinalScenarios {
     }
 
     /**
-     * Gives a host its original disk back, and clears its start failure. A host often detects a copied disk during
-     * startup, and that failure would make the operator discard the original disk.
+     * Gives a host its original disk back after it has run on a copy, and clears the host's recorded start failure. The
+     * host often fails to start because it detects the copy. If that failure stayed on record, the simulated operator
+     * would discard the original disk.
      */
     @Override
     void putBack(int host, SimDisk original) {
@@ -58,7 +59,8 @@ final class HostScenarios extends FinalScenarios {
     @Override
     void rebuildFromSurvivor(int host) throws IOException, StartException, StorageException {
         if (cluster.hostedGroups().stream().anyMatch(group -> !group.skips().isEmpty())) {
-            // A survivor's log may hold commands that throw, and the new cluster is not configured to skip them.
+            // Some groups have commands that throw and are being skipped. A surviving host's log may still contain
+            // those commands, and the new cluster is not configured to skip them. So use a backup instead.
             rebuildFromBackup(host);
             return;
         }
@@ -75,8 +77,8 @@ final class HostScenarios extends FinalScenarios {
     }
 
     /**
-     * Checks that the directory of a host whose power was cut contains every group, with the same log that the checkers
-     * read from its disk.
+     * Checks the data directory of a host after a power cut. For every group, the last log entry that
+     * {@code StoppedHost} reports must be the last entry that the simulation knows to be durable on that host.
      */
     private void checkContents(StoppedHost stopped, int host) throws StorageException {
         RunSteps.require(
@@ -94,8 +96,9 @@ final class HostScenarios extends FinalScenarios {
     }
 
     /**
-     * Backs up all groups of a stopped host, in one backup or in two. The first of two backups is sometimes a single
-     * group in the standalone member's format.
+     * Backs up all groups of a stopped host, and returns the backups. At random, the groups go into a single backup, or
+     * are split over two. If they are split, the first backup sometimes has just one group, in the backup format of a
+     * standalone member.
      */
     private List<StoppedHost.Source> backUp(StoppedHost stopped) throws IOException, StorageException {
         ByteArrayOutputStream first = new ByteArrayOutputStream();
@@ -128,7 +131,10 @@ final class HostScenarios extends FinalScenarios {
         return new ByteArrayInputStream(backup.toByteArray());
     }
 
-    /** Returns the given host if it votes and its disk is intact, and otherwise another such host. Only voters have replicas. */
+    /**
+     * Returns a host that is a voter and has an intact disk, preferring the given host. The host must be a voter
+     * because only voters have replicas of the groups.
+     */
     private int voterLike(int host) {
         List<Integer> voters = operator.voters();
         return withIntactDisk(voters.contains(host) ? host : voters.get(0), voters);

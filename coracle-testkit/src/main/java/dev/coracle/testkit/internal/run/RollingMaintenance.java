@@ -40,7 +40,10 @@ final class RollingMaintenance {
     private final RemoteClient<HostClient> remote;
     private final SplittableRandom random;
 
-    /** The groups that must keep their majority, each with its commit index at the start of the maintenance. */
+    /**
+     * The groups that must keep a working majority throughout the maintenance. Each is mapped to the commit index that
+     * it had when the maintenance began.
+     */
     private final Map<HostedGroup<?, ?>, Long> working = new LinkedHashMap<>();
 
     /** The hosts that have been stopped. */
@@ -58,8 +61,8 @@ final class RollingMaintenance {
     /** Performs the maintenance. The cluster must be healthy beforehand, and the caller must repair it afterward. */
     void run() {
         List<Integer> voters = operator.voters();
-        // Skip the maintenance if a damaged file or a throwing command would stop a replica after its restart. No
-        // status check can predict that.
+        // Skip the maintenance if a restart could stop a replica, because it has a damaged file or its log has a
+        // command that throws. The status checks that guide the maintenance cannot predict such a failure.
         if (voters.size() < 3
                 || !voters.stream().allMatch(operator::hasIntactDisk)
                 || cluster.hostedGroups().stream()
@@ -76,8 +79,9 @@ final class RollingMaintenance {
         boolean replaces = random.nextBoolean();
         int first = random.nextInt(voters.size());
         for (int i = 0; i < MAX_HOSTS; i++) {
-            // If a group is stopped, replace only one volume. A second replacement would correctly be refused, because
-            // the stopped group cannot replicate its log.
+            // If one group was deliberately stopped on all hosts, replace only the first host's volume. The stopped
+            // group cannot copy its log to the new volume, so the safety check would rightly refuse a second
+            // replacement.
             maintain(voters.get((first + i) % voters.size()), replaces && (i == 0 || !besideStoppedGroup));
         }
         voters.forEach(this::awaitReady);
@@ -141,7 +145,8 @@ final class RollingMaintenance {
             }
         }
         if (random.nextBoolean()) {
-            // Simulate a large state, which the replica is still loading after the host's start has returned.
+            // Stall one replica for a while. This simulates a replica with a large state, which is still loading after
+            // the host has started.
             processes.host(host).stallGroup(anyGroup().name());
             processes.after(
                     Timing.REQUEST_TIMEOUT.multipliedBy(random.nextInt(1, 10)),

@@ -45,7 +45,10 @@ import org.jspecify.annotations.Nullable;
  * nothing is left behind.
  */
 final class TenantTrial {
-    /** The names of the groups that are repeatedly deleted and recreated. These groups receive the messages. */
+    /**
+     * The names of the groups that are repeatedly deleted and recreated. The group {@code HUB} sends its messages to
+     * these groups.
+     */
     private static final List<String> REUSED = List.copyOf(Tenant.TYPES.keySet());
 
     /** The name of the group that sends the messages and that is backed up. */
@@ -60,7 +63,12 @@ final class TenantTrial {
             Stream.concat(REUSED.stream(), Stream.of(HUB, COPY, FRAGILE)).toList();
     private static final Duration CALL_LIMIT = Timing.REQUEST_TIMEOUT.multipliedBy(2);
 
-    /** A client of a group, and the ids of the groups that have answered it. */
+    /**
+     * A client for one group name, and the process in which the client runs.
+     *
+     * @param groups the IDs of the groups that have responded to this client. A name can refer to different groups over
+     *     time
+     */
     private record Handle(SimProcess process, RaftClient<String, String> client, Set<Long> groups) {}
 
     private final HostCluster cluster;
@@ -78,8 +86,9 @@ final class TenantTrial {
     private boolean over;
 
     /**
-     * Whether a disk was damaged or a host was removed. A tenant may then have lost its majority, because the operator
-     * protects only the majorities of declared groups.
+     * Whether a disk was damaged or a host was removed. If so, one of this trial's groups may have lost its majority.
+     * The simulated operator protects only the groups that hosts declare at startup, and not those that are created at
+     * run time.
      */
     private boolean mayHaveLostMajorities;
 
@@ -96,8 +105,8 @@ final class TenantTrial {
         this.ledger = ledger;
         this.random = random;
         cluster.setAtCreatedGroup((host, replica, machine) -> {
-            // Synchronize the wall clocks: returned messages are delivered by timers, which use the current leader's
-            // clock.
+            // Keep the hosts' wall clocks in sync. A message that is returned to its sender is delivered by a timer,
+            // and timers follow the wall clock of whichever host is the leader.
             processes.host(host).synchronizeCalendar();
             ((Tenant) machine).onStart(replica);
         });
@@ -149,7 +158,8 @@ final class TenantTrial {
         CompletableFuture<?> created = random.nextBoolean() && started.equals(cluster.host(host))
                 ? cluster.call(host, "RaftHost.create/2", () -> started.create(name, type))
                 : call("create/2", client -> client.create(name, type));
-        // Write through every host, because a partitioned host may still run the previous group with this name.
+        // Write to the new group through every host. This tests hosts that are partitioned, and may still run a deleted
+        // group with the same name.
         onSuccess(created, done -> IntStream.range(0, processes.hosts()).forEach(each -> put(handle(each, name))));
     }
 
@@ -158,8 +168,9 @@ final class TenantTrial {
     }
 
     /**
-     * Returns a client of a group, which runs on the host or remotely and is often reused. Returns null if the host is
-     * not running or does not know the group.
+     * Returns a client for the named group. At random, the client runs either on the given host or in a remote process,
+     * and is either new or reused from an earlier call. Returns null if the client would have to be created on a host
+     * that is not running or does not know the group.
      */
     private @Nullable Handle handle(int host, String name) {
         boolean isRemote = random.nextInt(4) == 0;
@@ -217,8 +228,8 @@ final class TenantTrial {
     }
 
     /**
-     * Restores a backup of the group {@code HUB} under the name {@code COPY}. The copy must contain everything that the
-     * original had acknowledged.
+     * Backs up the group {@code HUB}, and restores the backup under the name {@code COPY}. Requires that the copy
+     * contains every write that {@code HUB} had acknowledged before the backup.
      */
     private void restore() {
         if (restoring) {
@@ -241,8 +252,9 @@ final class TenantTrial {
             List<Long> added = ledger.clustersOf(COPY).stream()
                     .filter(id -> !earlier.contains(id))
                     .toList();
-            // Check only if exactly one new group appeared. A concurrent creation or an earlier restore may also have
-            // taken effect.
+            // Check the copy's contents only if exactly one new group has appeared under its name. If there are
+            // several, a concurrent creation or an earlier restore has also taken effect, and it is unclear which group
+            // is this copy.
             if (added.size() == 1) {
                 ledger.require(added.get(0), expected);
             }
@@ -266,7 +278,7 @@ final class TenantTrial {
                         cluster.call(host, "Raft.snapshot/0", replica::snapshot),
                         index -> process.start(() -> {
                             replica.close();
-                            // The group may have been deleted meanwhile.
+                            // Restart the replica, unless its group has been deleted since the snapshot was requested.
                             if (started.groups().containsKey(FRAGILE)) {
                                 var unused = started.restart(FRAGILE);
                             }
@@ -275,7 +287,10 @@ final class TenantTrial {
         }
     }
 
-    /** Handles a host's stopped tenant replicas as an operator would. */
+    /**
+     * Acts as an operator for one host, by finding this trial's replicas that have stopped there and trying to bring
+     * them back.
+     */
     private void tend(int host) {
         RaftHost started = cluster.host(host);
         if (started == null) {
@@ -357,7 +372,8 @@ final class TenantTrial {
                 .noneMatch(name -> name.matches(".*\\.(restore/1|create/2|delete/1|recover/1)")));
 
         for (String name : REUSED) {
-            // Check before deleting, because the deletion may return messages that the group has already applied.
+            // Check for wrongly returned messages before deleting the group. Deleting a group may legitimately return
+            // messages to their sender, even ones that the group has already applied.
             read(name).ifPresent(this::requireNoneReturned);
             delete(name);
         }
@@ -379,8 +395,9 @@ final class TenantTrial {
     }
 
     /**
-     * Deletes and recreates a group while a host is partitioned. Random faults rarely cause this, because a deletion
-     * first waits for the group's effects and few partitions last that long.
+     * Deletes and recreates a group while one of its hosts is partitioned from the others. Random faults rarely produce
+     * this situation. A deletion first waits for the group's pending events and messages, and few random partitions
+     * last that long.
      */
     private void replaceWhileCutOff(String name) {
         processes.note("creating " + name + ": "
@@ -414,10 +431,13 @@ final class TenantTrial {
                 returned + " were returned, and a group that was not deleted has them");
     }
 
-    /** Reads a group's state. Returns empty if the group does not exist or may have lost its majority. */
+    /**
+     * Reads a group's state. Returns an empty result if the group does not exist, or if it does not respond and may
+     * have lost its majority.
+     */
     private Optional<Tenant.Answer> read(String name) {
-        // Two groups need not respond. FRAGILE's last healthy replica may have been broken, and COPY's restored log may
-        // be gone after a failed restore.
+        // The groups FRAGILE and COPY are allowed not to respond. This trial may have broken the last healthy replica
+        // of FRAGILE. COPY may have lost its log in a failed restore.
         boolean mustAnswer = !name.equals(FRAGILE) && !name.equals(COPY);
         List<CompletableFuture<String>> tries = new ArrayList<>();
         boolean ended = await(() -> {
@@ -451,8 +471,8 @@ final class TenantTrial {
     }
 
     /**
-     * Lets the operator repair the cluster until a condition holds or the recovery time limit passes. Returns whether
-     * the condition holds.
+     * Runs the simulation until a condition is true or the time limit for recovery has passed. Meanwhile, the simulated
+     * operator repairs the cluster. Returns whether the condition became true.
      */
     private boolean await(BooleanSupplier condition) {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);

@@ -165,7 +165,7 @@ public final class Users {
         }
     }
 
-    // ---- requests that faults send
+    // ---- requests that are sent as part of an injected fault
 
     /**
      * Sends a write that changes nothing, and therefore also succeeds in a full store. {@code done} runs on success.
@@ -247,7 +247,10 @@ public final class Users {
         return unheldKeys(List.of(Span.prefix(LockOperations.PREFIX)));
     }
 
-    /** Returns the leftover keys of the locks and semaphores on which clients cancel asynchronous requests. */
+    /**
+     * Returns the keys that canceled acquisitions have left behind in the store. Only the locks and semaphores that are
+     * used to test cancellation are searched. A key counts as left behind if no client holds it.
+     */
     public List<String> keysOfCancelled() {
         return unheldKeys(SharingOperations.SPANS);
     }

@@ -140,8 +140,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Tells whether the latest member at {@code address} has ever received a peer's handshake addressed to its own id.
-     * The member may have stopped since.
+     * Tells whether a peer has ever connected to the member that was last started at {@code address}, with a handshake
+     * that named that member's ID. The member may have stopped since then.
      */
     public boolean wasCalledByPeer(String address) {
         Endpoint endpoint = endpoints.get(address);
@@ -159,8 +159,9 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Excludes an address from stale names because another cluster has taken it over. Joining members and new clients
-     * trust the first cluster that they reach.
+     * Records that another cluster now uses an address, and excludes that address from simulated stale DNS entries. A
+     * stale entry could otherwise lead a joining member or a new client to the wrong cluster, and they trust the first
+     * cluster that they reach.
      */
     void onTakenOver(String address) {
         takenOver.add(address);
@@ -352,7 +353,10 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** Counts a lost frame, and tells whether its sender notices. A real sender does not notice every loss either. */
+    /**
+     * Counts a lost frame, and decides at random whether the sender is told about the loss. As on a real network, some
+     * losses go unnoticed.
+     */
     boolean onLost() {
         lostFrames++;
         return random.nextInt(3) == 0;
@@ -399,7 +403,10 @@ public final class SimulatedNetwork {
         trace = (trace ^ value) * 0x100000001b3L;
     }
 
-    /** The view of this network that remote calls use. */
+    /**
+     * Adapts this network to the {@code Wires} interface, through which simulated RPCs resolve addresses and experience
+     * network faults.
+     */
     private final class CallWires implements Wires {
         @Override
         public String resolve(String name) {
@@ -439,8 +446,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Discards the frames kept for replay to an address. A new cluster bootstrapped there could not distinguish them
-     * from its own.
+     * Discards the old frames that were kept in order to be replayed to an address. This is needed before a new cluster
+     * is bootstrapped at that address, because the new cluster would mistake those frames for its own.
      */
     public void forgetFramesTo(String address) {
         used.stream().filter(link -> link.to.equals(address)).forEach(link -> link.sent.clear());

@@ -50,10 +50,10 @@ public final class CallBatcher {
     }
 
     /**
-     * Queues responses for sending. If the calling thread is inside a {@link Burst}, that thread sends them when the
-     * burst ends.
+     * Queues responses for sending. If the calling thread is running a {@link Burst}, a batch of work whose output is
+     * flushed once, the responses are sent when that batch ends.
      *
-     * @param alone true if no other response is expected soon, in which case the calling thread sends these itself
+     * @param alone true if no other response is expected soon. The calling thread then sends the responses itself,
      *     instead of waking another thread
      */
     void send(List<CallPart> parts, boolean alone) {
@@ -64,7 +64,9 @@ public final class CallBatcher {
         synchronized (queue) {
             queue.addAll(parts);
         }
-        // Do not defer a full frame. Waiting gains nothing, and its responses count against the port's memory limit.
+        // Defer sending until the end of the current Burst, but only while the queued responses do not fill a frame.
+        // Once a frame is full, waiting cannot improve the batching, and the queued responses would keep using the
+        // port's limited memory.
         if (queuedBytes.addAndGet(bytes) < CallPart.FRAME_BYTES && Burst.defer(flush)) {
             return;
         }
@@ -112,7 +114,8 @@ public final class CallBatcher {
         } finally {
             sending.set(false);
         }
-        // Parts may have been queued, or the connection become writable, during the send.
+        // Check again whether there is something to send. While this thread was sending, more responses may have been
+        // queued, or the connection may have become writable.
         resume();
     }
 

@@ -36,7 +36,10 @@ public final class ReplyBudget {
         return reserved ? reservedLarge : large;
     }
 
-    /** A byte counter that may exceed its limit by one reply, so that a reply of any size can be sent. */
+    /**
+     * Counts the bytes of pending replies against a limit. A reply is accepted as long as the limit has not been
+     * exceeded yet, so even a reply that is larger than the limit can be sent.
+     */
     static final class Pool {
         private final long maxBytes;
         private final AtomicLong usedBytes = new AtomicLong();

@@ -3,13 +3,17 @@ package dev.coracle.transport.grpc.internal.port;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits how many of a host's pending requests may belong to one Raft group, so that a flooded group cannot starve the
- * others. Thread-safe.
+ * Limits one Raft group's share of a host's pending requests, so that a flooded group cannot starve the others.
+ * Thread-safe.
  *
- * <p>An eighth of the host's limit is set aside as a reserve. A group may use up to six times as much as is still free
- * outside the reserve, which lets a single busy group reach three quarters of the host's limit. Regardless of that
- * rule, a group may use 1/32 of the total free capacity. Most of the reserve therefore stays available even if several
- * groups are flooded.
+ * <p>An eighth of the host's capacity is a reserve. A group may add a request if either of these conditions holds:
+ *
+ * <ul>
+ *   <li>The group uses less than six times the capacity that is still free outside the reserve. A single busy group can
+ *       thus reach three quarters of the host's capacity.
+ *   <li>The group uses less than 1/32 of all free capacity, including the reserve. This amount is small, so most of the
+ *       reserve stays available even if several groups are flooded.
+ * </ul>
  */
 public final class RequestShare {
     private static final int HELD_PER_FREE = 6;
@@ -19,11 +23,15 @@ public final class RequestShare {
     private final AtomicLong calls = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
 
-    /** Counts a request until {@link #release}, unless the group has used up its share. */
+    /**
+     * Tries to add a request to the group's share. Returns false if the share is used up. If the result is true, the
+     * caller must call {@link #release} when the request ends.
+     */
     public boolean maybeTake(int size, long freeCalls, long maxCalls, long freeBytes, long maxBytes) {
         long otherCalls = calls.getAndIncrement();
         long otherBytes = bytes.getAndAdd(size);
-        // A group's first request, and the bytes of small requests, are subject only to the host's overall limits.
+        // Always admit a request if the group has no other pending request. Also exempt small requests from the group's
+        // byte limit. The host's overall limits still apply in both cases.
         boolean fits = otherCalls == 0
                 || (mayGrow(otherCalls, freeCalls, maxCalls)
                         && (size <= RequestBudget.SMALL_BYTES || mayGrow(otherBytes, freeBytes, maxBytes)));

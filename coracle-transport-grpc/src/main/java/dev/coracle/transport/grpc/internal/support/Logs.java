@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.support;
 
-/** The names that the transport uses in the log. */
+/** Helpers for the transport's logging: the logger's name, and the formatting of node IDs. */
 public final class Logs {
     /** The logger of all classes of the transport. Users configure it by this name. */
     public static final String LOGGER_NAME = "dev.coracle.transport.grpc.GrpcTransport";

@@ -21,8 +21,8 @@ public final class NetworkThreads {
     private static final int CALL_THREADS = 4;
 
     /**
-     * The number of threads that handle requests on a multi-group host. A host needs fewer than a single member,
-     * because it runs no application code on these threads.
+     * The number of threads that handle requests on a multi-group host. This is fewer than a standalone member uses,
+     * because a host runs no application code on these threads.
      */
     private static final int HOST_CALL_THREADS = 2;
 
@@ -39,12 +39,15 @@ public final class NetworkThreads {
     /** The pool that delivers responses to their callers. The callers' codecs may block its threads. */
     public final ThreadPoolExecutor replies;
 
-    /** Sends frames and fails calls, including timeouts. Never runs a handler, a caller's codec or a DNS look-up. */
+    /**
+     * The pool that sends frames and completes failed or timed-out calls. It never runs code that may block: request
+     * handlers, callers' codecs or DNS lookups.
+     */
     public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
 
     /**
-     * Whether the futures of batched (bundled) requests are completed directly on the event loops, instead of on the
-     * {@code replies} pool.
+     * Whether responses to requests that were sent in a batch are delivered directly on the network event loops. If
+     * false, their futures are completed on the {@code replies} pool.
      */
     public volatile boolean completesBundlesInline;
 
@@ -89,7 +92,10 @@ public final class NetworkThreads {
         return new NioEventLoopGroup(threads, DaemonThreads.named(name));
     }
 
-    /** Sets the listener for linkage failures and errors that terminate a pool thread. Must precede the first request. */
+    /**
+     * Sets the listener for fatal errors. These are a {@code LinkageError} in gRPC or Netty, and any error that
+     * terminates a pool thread. This method must be called before the first request.
+     */
     public void onError(Consumer<Throwable> listener) {
         errorListener = listener;
         for (ThreadPoolExecutor pool : pools) {
@@ -102,7 +108,10 @@ public final class NetworkThreads {
         }
     }
 
-    /** Records and reports a failure of gRPC, if a {@link LinkageError} has caused it. */
+    /**
+     * Checks whether a gRPC failure was caused by a {@link LinkageError}, which indicates incompatible libraries. The
+     * first such failure is recorded, and reported to the error listener.
+     */
     public void checkLinkage(@Nullable Throwable failure) {
         Throwable error = Libraries.linkageErrorIn(failure);
         if (error != null && linkageFailure == null) {
@@ -118,11 +127,10 @@ public final class NetworkThreads {
     }
 
     /**
-     * Runs the work for all requests or responses of one received frame as a {@code Burst}, so that the resulting
-     * output is flushed once at the end. Called on an event loop.
+     * Processes all requests or responses that arrived in one frame. The work runs as a {@code Burst}, which defers the
+     * resulting output and flushes it once at the end. Called on an event loop.
      *
-     * @param pool the executor for the work, or null to run the work on the calling thread, in which case it must not
-     *     block
+     * @param pool the executor that runs the work. If null, the work runs on the calling thread, and must not block
      */
     public void handle(@Nullable Executor pool, int items, Runnable work, Runnable afterwards) {
         if (pool != null) {
@@ -156,7 +164,8 @@ public final class NetworkThreads {
             Future<?> unused = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
         }
         groups.forEach(group -> Waiting.upTo(timeoutMillis / groups.size(), group.terminationFuture()::await));
-        // Calls that are still pending have their replies queued behind a blocked thread. Expire them now.
+        // Run the remaining timeout tasks now, so that all pending calls fail. A call can still be pending here if its
+        // reply is queued behind a blocked thread.
         List.copyOf(timer.getQueue()).forEach(Runnable::run);
         timer.shutdownNow();
     }

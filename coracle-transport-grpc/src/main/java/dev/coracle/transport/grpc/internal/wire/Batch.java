@@ -26,8 +26,8 @@ public record Batch(long group, List<Message> messages, List<byte[]> notes, long
     }
 
     /**
-     * An upper bound, in bytes, for the encoding overhead of a batch in addition to its messages. The same bound holds
-     * for the overhead of a Raft message in addition to one log entry.
+     * An upper bound for the number of bytes that the encoding of a batch adds to the size of its messages. It is also
+     * an upper bound for the number of bytes that a Raft message adds to the size of a single log entry.
      */
     public static final int OVERHEAD_BYTES = 1024;
 

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Translates gRPC statuses into texts and exceptions, and holds the status texts that peers recognise. */
 public final class Statuses {
-    /** The prefix of the error message that refuses a request for a cluster of another kind. Part of the protocol. */
+    /**
+     * The prefix of the error message with which a node refuses a request that was meant for a different kind of
+     * cluster, such as another application. Peers recognize the prefix, so it must not change.
+     */
     public static final String OTHER_KIND = "kind: ";
 
     /**
@@ -78,7 +81,7 @@ public final class Statuses {
                 description == null ? status.getCode().toString() : description.split("\n", 2)[0];
         String reason = reason(cause);
         if (reason.startsWith("First received frame was not SETTINGS")) {
-            // Netty quotes the first five bytes in hexadecimal; these are "HTTP/".
+            // Netty's error message contains the first five received bytes in hexadecimal. 485454502f is "HTTP/".
             return (reason.contains("485454502f")
                             ? "it answers in HTTP/1, as a web port does"
                             : "it speaks another protocol")
@@ -97,7 +100,10 @@ public final class Statuses {
         return text.lines().findFirst().orElse(text);
     }
 
-    /** The innermost message in a chain of causes, or else the class name; empty without a cause. */
+    /**
+     * Returns the message of the deepest cause that has one. Returns the class name of {@code cause} if no exception in
+     * the chain has a message, and an empty string if {@code cause} is null.
+     */
     private static String reason(@Nullable Throwable cause) {
         String reason = cause == null ? "" : cause.getClass().getSimpleName();
         for (Throwable next = cause; next != null; next = next.getCause()) {
