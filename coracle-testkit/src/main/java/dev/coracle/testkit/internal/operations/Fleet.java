@@ -244,7 +244,7 @@ final class Fleet implements AutoCloseable {
                 .orElse(0L);
     }
 
-    /** Marks a replica as damaged, so that it fails the next time that it starts, and at every later start. */
+    /** Marks a replica as damaged, so that it fails whenever it starts, until {@code endDamage} is called. */
     void damage(Sighting replica) {
         damaged.add(Objects.requireNonNull(replicas.get(new Place(replica.machine, replica.status.name()))));
     }
