@@ -29,14 +29,14 @@ final class Mutants {
             core(
                     "a vote leaves before it is durable",
                     "§5.2, trap 1",
-                    "OutboxQueue.java",
+                    "Outbox.java",
                     "case APPEND_REPLY, VOTE_REPLY, PRE_VOTE_REPLY -> afterAppend.add(message);",
                     "case APPEND_REPLY, PRE_VOTE_REPLY -> afterAppend.add(message);"
                             + " case VOTE_REPLY -> (message.to() == self ? afterAppend : immediate).add(message);"),
             core(
                     "a candidate asks for votes before its own is durable",
                     "thesis §3.8",
-                    "OutboxQueue.java",
+                    "Outbox.java",
                     "case VOTE -> (votesWait ? afterAppend : immediate).add(message);",
                     "case VOTE -> immediate.add(message);"),
             core(
@@ -54,7 +54,7 @@ final class Mutants {
             core(
                     "an append is acknowledged before it is stable",
                     "§5.3, trap 1",
-                    "OutboxQueue.java",
+                    "Outbox.java",
                     "case APPEND_REPLY, VOTE_REPLY, PRE_VOTE_REPLY -> afterAppend.add(message);",
                     "case VOTE_REPLY, PRE_VOTE_REPLY -> afterAppend.add(message);"
                             + " case APPEND_REPLY -> (message.to() == self ? afterAppend : immediate).add(message);"),
@@ -909,13 +909,13 @@ final class Mutants {
             core(
                     "an append joins one that it does not follow",
                     "raft-rs",
-                    "OutboxQueue.java",
+                    "Outbox.java",
                     "&& queued.index() + queued.entries().size() == next.index();",
                     ";"),
             core(
                     "joined appends have no limit",
                     "raft-rs",
-                    "OutboxQueue.java",
+                    "Outbox.java",
                     "Entries.encodedSize(next.entries()) <= maxSize;",
                     "Entries.encodedSize(next.entries()) > 0;"),
             core(
