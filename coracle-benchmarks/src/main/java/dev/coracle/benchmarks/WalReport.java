@@ -26,20 +26,20 @@ record WalReport(
         int seconds,
         List<WalAppends.Result> appends,
         List<WalReplay.Result> replays) {
-    /** The target for appends: the minimum ratio of the log's rate to the bare loop's rate. */
+    /**
+     * The performance target for appends: the log must reach at least this fraction of the rate of a baseline that
+     * writes without the log.
+     */
     private static final double APPEND_RATIO = 0.9;
 
-    /**
-     * The target for replaying small records: the maximum nanoseconds per record. Large records have a ratio as their
-     * target instead.
-     */
+    /** The performance target for replaying a log of small records, as the maximum number of nanoseconds per record. */
     private static final double SMALL_RECORD_NANOS = 100;
 
     private static final double LARGE_RECORD_RATIO = 0.5;
 
     /**
-     * The target for allocation: the maximum bytes per entry beyond the fixed cost of a batch. It allows for the growth
-     * of the log's index.
+     * The performance target for memory allocation: the maximum number of bytes that each additional entry in a batch
+     * may allocate. The target is not 0 because the log's index grows with the entries.
      */
     private static final double ENTRY_ALLOCATION = 1;
 
@@ -108,7 +108,7 @@ record WalReport(
         out.flush();
     }
 
-    /** Records an append result, and prints it as a table row. */
+    /** Adds the result of one append benchmark to this report, and prints the result as a table row. */
     void add(WalAppends.Result row, PrintWriter out) {
         appends.add(row);
         WalAppends.Result first = appends.get(0);
@@ -176,7 +176,7 @@ record WalReport(
         return holds ? "yes" : "NO";
     }
 
-    /** Writes everything as JSON. */
+    /** Writes this report's settings and results to a JSON file. */
     void writeJson(Path file) throws IOException {
         new ObjectMapper().writerWithDefaultPrettyPrinter().writeValue(file.toFile(), this);
     }

@@ -84,9 +84,9 @@ abstract class RaftFormat implements MessageCodec {
         }
 
         /**
-         * Computes an entry's size in this format from {@link Entry#encodedSize}. That size always includes the term
-         * and index and never includes the type {@code NORMAL}, so it is adjusted for the fields that this format
-         * writes.
+         * Returns the encoded size of an entry in this format, or -1 if the size cannot be derived from
+         * {@link Entry#encodedSize}. {@code encodedSize} always counts the term and index fields, and never counts the
+         * type field of a {@code NORMAL} entry. This format may write a different set of fields.
          */
         @Override
         int knownSize(Entry entry) {

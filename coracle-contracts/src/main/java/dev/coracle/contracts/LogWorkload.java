@@ -122,7 +122,7 @@ public final class LogWorkload {
         if (state.commit() == oldest) {
             return;
         }
-        // Use the term of the entry at the snapshot's index, as a state machine would.
+        // Pick a random committed index for the snapshot. The snapshot's term is the term of the entry at that index.
         NavigableMap<Long, Entry> entries = model.entries();
         long index = oldest + 1 + random.nextInt((int) (state.commit() - oldest));
         SnapshotMetadata metadata =

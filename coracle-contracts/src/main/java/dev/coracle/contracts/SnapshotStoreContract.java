@@ -29,7 +29,7 @@ public abstract class SnapshotStoreContract {
     private SnapshotStore store;
 
     /** Creates the test. Called by the subclass for each implementation. */
-    @SuppressWarnings("NullAway") // Set before each test.
+    @SuppressWarnings("NullAway") // The field "store" is initialized before each test, not in the constructor.
     protected SnapshotStoreContract() {}
 
     /** Opens an empty store. */

@@ -321,7 +321,8 @@ public final class Describe {
         if (first >= 0) {
             return first;
         }
-        // The number of leading ones is the length: 2, 3 or 4; a continuation byte has one, and five are not allowed.
+        // In UTF-8, the number of leading 1 bits in the first byte is the length of the sequence. Only 2, 3 and 4 are
+        // valid.
         int length = Integer.numberOfLeadingZeros(~(first << 24));
         if (length < 2 || length > 4 || at + length > bytes.length) {
             return MALFORMED;

@@ -41,8 +41,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          */
         ADMINISTRATION,
         /**
-         * A read-only call, which is handled by the state machine's {@code QueryableStateMachine} interface and writes
-         * nothing to the log.
+         * A read-only call that writes nothing to the log. The state machine handles it through the
+         * {@code QueryableStateMachine} interface.
          */
         QUERY
     }

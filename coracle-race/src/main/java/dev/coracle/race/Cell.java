@@ -18,7 +18,7 @@ record Cell(int afterSeconds, Load load, Request request, Contestant contestant,
                 && (contestant != Contestant.DISK || load.arrival() == Load.Arrival.IN_FLIGHT);
     }
 
-    /** Returns a copy of this configuration with the callers at the leader. */
+    /** Returns a copy of this configuration in which the callers run in the leader's process. */
     Cell atLeader() {
         return new Cell(afterSeconds, load, request, contestant, Callers.LEADER);
     }

@@ -8,13 +8,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The throughput and latency benchmark. Each round restarts every system under test, and each turn of a round measures
- * every configuration once, so that changes in the machine's speed affect all of them. Only one system runs at a time.
+ * The throughput and latency benchmark. It consists of rounds, each of which restarts every system under test. Within a
+ * round, all configurations are measured one after another, and this is repeated several times. Interleaving the
+ * measurements makes changes in the machine's speed affect all configurations alike. Only one system runs at a time.
  */
 final class Race {
     /**
-     * The unmeasured load before each measurement in side-by-side mode, during which a resumed cluster runs its overdue
-     * timers.
+     * The duration of unmeasured load before each measurement in {@code SIDE_BY_SIDE} mode. In that mode a cluster is
+     * suspended while the others are measured, and needs this time to run its overdue timers after it resumes.
      */
     static final Duration LEAD_IN = Duration.ofMillis(250);
 
@@ -95,7 +96,8 @@ final class Race {
             call(runner, cell, LEAD_IN);
         }
         Sample sample = call(runner, cell, Duration.ofSeconds(plan.seconds()));
-        // A rate is meaningless unless at least the initial batch of requests in flight has completed.
+        // With a fixed number N of requests in flight, require at least N responses. A rate computed from fewer would
+        // be meaningless.
         boolean isClosedLoop = cell.load().arrival() == Load.Arrival.IN_FLIGHT && cell.contestant() != Contestant.DISK;
         if (sample.answered() < (isClosedLoop ? cell.load().amount() : 1)) {
             throw new TrialException(

@@ -56,7 +56,7 @@ public record Sample(
                 unsent);
     }
 
-    /** Parses a sample from a line. */
+    /** Parses a sample from a line of text that {@link #toLine} has produced. */
     public static Sample parse(String line) {
         String[] fields = line.split(" ", -1);
         return new Sample(

@@ -54,7 +54,7 @@ public final class EntitiesCommand {
             usageHelp = true,
             scope = ScopeType.INHERIT,
             description = "Show this help message and exit.")
-    @SuppressWarnings("UnusedVariable") // Picocli reads it.
+    @SuppressWarnings("UnusedVariable") // Picocli reads this field by reflection.
     private boolean help;
 
     /** Creates the command, whose arguments picocli sets later. */

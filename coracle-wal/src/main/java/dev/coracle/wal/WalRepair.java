@@ -74,7 +74,8 @@ public final class WalRepair {
         Path parent = SegmentDirectory.parentOf(location.log());
         boolean named = location.isDataDirectory();
         if (WalLocation.name(parent).equals("log") && !disk.exists(parent.resolve(IDENTITY))) {
-            // A host keeps its shared log in log/wal, so its data directory is one level further up.
+            // The log seems to be a host's shared log, which is stored in DATA/log/wal. The data directory is then two
+            // levels above the log instead of one.
             named &= !location.log().equals(location.directory().resolve("wal"));
             parent = SegmentDirectory.parentOf(parent);
         }
@@ -87,7 +88,8 @@ public final class WalRepair {
     private static Path moveAside(Disk disk, WalLocation location) throws IOException {
         Path directory = location.directory();
         for (String part : PARTS) {
-            // Check for unmounted volumes before moving anything, because their files would reappear later.
+            // Fail before moving anything if a subdirectory links to a volume that is not mounted. The old files on
+            // that volume would reappear once it is mounted again.
             disk.realPath(directory.resolve(part));
         }
         Path target = newTarget(disk, directory);

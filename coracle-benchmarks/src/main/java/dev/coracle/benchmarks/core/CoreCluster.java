@@ -26,7 +26,7 @@ import java.util.List;
  * <p>The logs are compacted periodically, so that a run of any length fits in memory.
  */
 final class CoreCluster {
-    /** The maximum number of entries in a log. It is a power of two, so that the log's array is then exactly full. */
+    /** The maximum number of entries that a member's log holds before it is compacted. */
     private static final int ENTRIES_KEPT = 1 << 14;
 
     private final Member[] members;
@@ -56,9 +56,9 @@ final class CoreCluster {
     }
 
     /**
-     * Proposes entries and works until all members have committed and applied them.
+     * Proposes entries, and runs the cluster until all members have committed and applied them.
      *
-     * @return the index of the last one
+     * @return the log index of the last proposed entry
      */
     long propose(List<Entry> entries) {
         Proposal proposal = core(0).propose(entries);

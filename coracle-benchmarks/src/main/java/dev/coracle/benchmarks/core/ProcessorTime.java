@@ -25,7 +25,7 @@ public final class ProcessorTime implements InternalProfiler {
     private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     private long before;
 
-    /** Made by JMH in the JVM of the benchmark. */
+    /** Creates the profiler. JMH calls this constructor in the JVM that runs the benchmark. */
     public ProcessorTime() {}
 
     @Override

@@ -328,7 +328,7 @@ final class Torture implements Run {
         List<Step> plan = options.isLying
                 ? Plan.powerCuts(options.time)
                 : Plan.of(options.seed, options.nodes, faults, options.time);
-        // Count only the writes acknowledged up to the last fault as load.
+        // The number of writes that were acknowledged while faults were being injected. Later writes are not counted.
         long acknowledged;
         if (options.older != null) {
             upgrade(lab, nemesis, new Progress(recorder));

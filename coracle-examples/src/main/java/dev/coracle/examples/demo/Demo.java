@@ -80,7 +80,7 @@ public final class Demo implements Callable<Integer> {
             names = {"-h", "--help"},
             usageHelp = true,
             description = "Show this help message and exit.")
-    @SuppressWarnings("unused") // Only picocli reads it.
+    @SuppressWarnings("unused") // Picocli reads this field by reflection.
     private boolean help;
 
     @Spec
@@ -419,8 +419,8 @@ public final class Demo implements Callable<Integer> {
 
     /** Stops all member processes, and waits for them to exit. */
     private void end() {
-        // Clear the interrupt flag, which a signal may have set to request this shutdown. A second signal can still
-        // interrupt the waits below.
+        // Clear the interrupt flag, so that the waits below can run. The flag is set if an OS signal requested this
+        // shutdown. A second signal can still interrupt the waits.
         Thread.interrupted();
         members.forEach(MemstoreProcess::stop);
         members.forEach(MemstoreProcess::awaitEnd);

@@ -94,7 +94,10 @@ final class GoJson {
         }
     }
 
-    /** The length of the UTF-8 sequence that begins here, or 0 if none does. */
+    /**
+     * Returns the length of the multi-byte UTF-8 sequence that begins at offset {@code at}, or 0 if no valid sequence
+     * begins there.
+     */
     private static int sequenceLength(byte[] bytes, int at) {
         int first = bytes[at] & 0xff;
         int length = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;

@@ -76,7 +76,7 @@ final class KeyValueApi implements AutoCloseable {
     private final Channel port;
     private final AtomicInteger connections = new AtomicInteger();
 
-    /** Counts the requests in progress. */
+    /** Counts the HTTP requests in progress, so that {@code close} can wait for them to finish. */
     private final Phaser open = new Phaser(1);
 
     KeyValueApi(RaftexampleNode node, RaftexampleOptions options) throws IOException {
@@ -122,7 +122,7 @@ final class KeyValueApi implements AutoCloseable {
         try {
             int unused = open.awaitAdvanceInterruptibly(open.arrive(), CLOSE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-            // The remaining requests get no response.
+            // Stop waiting. The requests that are still in progress get no response.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

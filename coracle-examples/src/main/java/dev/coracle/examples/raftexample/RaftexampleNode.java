@@ -297,7 +297,7 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
         return value;
     }
 
-    /** Reads what this node has, which may be old. */
+    /** Returns a key's value from this node's local state, which may be stale, or null if the key is absent. */
     @Nullable
     Bytes readLocal(Bytes key) {
         return store.get(key);

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface BackupHostGateway {
     /**
-     * Reads the catalogue of groups. The result is up to date (linearizable) if {@link #doubts} returns null, and may
-     * be stale otherwise.
+     * Reads the catalogue, which lists the cluster's groups. The result may be stale if no majority of the hosts could
+     * confirm the read; {@link #doubts} tells whether that has happened.
      */
     CatalogueState readCatalogue() throws IOException;
 
@@ -33,16 +33,16 @@ public interface BackupHostGateway {
     List<Long> ids();
 
     /**
-     * Sends one step of the backup to a host. The response is empty if the host does not support the step, or did not
-     * respond when the backup first contacted it.
+     * Sends one request of the backup protocol to a host. The future completes with an empty array in two cases: the
+     * host does not support this request, or the host was already unresponsive when the backup first contacted it.
      */
     CompletableFuture<byte[]> call(long host, ConsistentBackupRequest request);
 
     CompletableFuture<?> pause(long nanos);
 
     /**
-     * Returns a writer that backs up groups from hosts that run an older release, which does not support messages
-     * between groups. Returns null if no such host has been seen.
+     * Returns the writer to use for backing up groups from older hosts, or null if no older host has been seen. An
+     * older host is one whose release does not support messages between groups.
      */
     default HostBackupHeader.@Nullable GroupWriter older() {
         return null;

@@ -27,11 +27,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A summary of the data that restoring a backup has written to an empty log.
+ * Describes the log that was created by restoring a backup.
  *
- * @param last the ID of the last entry, or of the snapshot if there are no entries
- * @param required the version that the backup requires
- * @param lastEvent the position of the last event, or null if the commands have no effects
+ * @param last the ID of the log's last entry, or of its snapshot if there are no entries
+ * @param required the minimum version that a member must run to use the restored data
+ * @param lastEvent the last emitted event that the backup covers, or null if the group uses no events, messages or
+ *     timers
  */
 public record RestoredLogSummary(
         EntryId last,
@@ -63,11 +64,12 @@ public record RestoredLogSummary(
     }
 
     /**
-     * Writes a backup's snapshot and entries. The old members are removed from the snapshot, and configuration changes
-     * are replaced by empty entries. Otherwise the restored member would contact old members that may still be running.
+     * Copies a backup's snapshot and log entries into a new log. The members of the backed-up cluster are removed from
+     * the snapshot, and configuration changes are replaced by empty entries. This keeps the restored member from
+     * contacting those members, which may still be running.
      *
-     * @param id the ID of the restored snapshot's only member
-     * @param members derives the restored snapshot's member table from the backup's
+     * @param id the member ID of the restored member, which becomes the only member in the snapshot
+     * @param members converts the backup's member table into the member table of the restored snapshot
      * @param entries appends each entry to the log
      */
     public static RestoredLogSummary fill(
@@ -103,10 +105,12 @@ public record RestoredLogSummary(
     }
 
     /**
-     * Returns the last event to report for {@code group} after the groups in {@code restored} have been restored
-     * together. A group that was copied from another may still name the original group as its event source. In that
-     * case the result is empty if the original is restored too, so that only one last event is reported for that
-     * source.
+     * Returns the last event of {@code group} that survived the restore, for reporting to the operator.
+     * {@code restored} names all groups that were restored together.
+     *
+     * <p>If {@code group} was created as a copy of another group, its last event may still name that original group as
+     * the source. If the original is in {@code restored} too, this method returns empty, so that the source is reported
+     * only once.
      */
     public Optional<LastEvent> lastEventOf(String group, Collection<String> restored) {
         return Optional.ofNullable(lastEvent)

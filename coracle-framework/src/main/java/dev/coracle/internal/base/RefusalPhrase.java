@@ -22,7 +22,10 @@ public enum RefusalPhrase {
      */
     NOT_A_MEMBERS_CERTIFICATE("the certificate is not that of a member"),
 
-    /** The sender is not a member of the cluster. Released members expect this phrase at the end of the message. */
+    /**
+     * The sender is not a member of the cluster. This phrase must be at the end of the error message, because earlier
+     * releases look for it there.
+     */
     NO_MEMBER("%s is no member"),
 
     /** A learner's promotion is delayed until other, lagging members respond. */
@@ -32,8 +35,9 @@ public enum RefusalPhrase {
     FORMER_HOST_NEEDED("without it these groups would lose their majority"),
 
     /**
-     * A leader of release 86047c16 refuses a member because it believes that only one of them has a disk-based state
-     * machine. That release wrongly assumes that every format level above 3 means a disk-based state machine.
+     * A leader of release 86047c16 has refused a member, because the leader believes that one of the two keeps its
+     * state machine on disk and the other on the heap. The belief can be wrong, because that release assumes that every
+     * member with a format level above 3 has a disk-based state machine.
      */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 

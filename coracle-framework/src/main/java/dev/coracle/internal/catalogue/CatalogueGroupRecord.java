@@ -49,7 +49,7 @@ public record CatalogueGroupRecord(
         }
     }
 
-    /** Creates the row of a group that has a replica on every voter. */
+    /** Creates the record of a group that has a replica on every voting host. */
     public CatalogueGroupRecord(
             long id,
             String name,
@@ -171,8 +171,8 @@ public record CatalogueGroupRecord(
     }
 
     /**
-     * Returns the reduced row that is sent to clients. Clients need only the replicas, and those of release a5da3a54
-     * cannot read the other fields.
+     * Returns a copy of this record for sending to clients, without the {@code assignment}, {@code created} and
+     * {@code seed} values. Clients do not need those values, and clients of release a5da3a54 cannot decode them.
      */
     public CatalogueGroupRecord forClients() {
         return new CatalogueGroupRecord(id, name, traits, clusterId, firstMembers, additions, replicas);

@@ -212,9 +212,10 @@ public final class CheckpointDirectories implements AutoCloseable {
     }
 
     /**
-     * Handles the case that a checkpoint from the leader does not fit on the disk. Requests a new local snapshot if
-     * replacing the current checkpoint would free space. The request is necessary because a member that waits for the
-     * leader's checkpoint applies no entries, and so never reaches its next regular snapshot.
+     * Called when a checkpoint that the leader is sending does not fit on the disk. If a new local checkpoint would
+     * take less space than the current one, requests a new local snapshot. The member would never take that snapshot by
+     * itself: regular snapshots are triggered by applying entries, and the member applies none while it waits for the
+     * leader's checkpoint.
      */
     void onLackOfRoom() {
         Checkpoint newest = newest();

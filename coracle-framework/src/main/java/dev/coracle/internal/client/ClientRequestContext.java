@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  * connections to that cluster's members, and the route to the leader. Thread-safe.
  */
 public final class ClientRequestContext implements RequestSubmitterContext {
-    /** How long a member may be unresponsive before an idempotent request is retried. */
+    /**
+     * The timeout of the first attempt of an idempotent request. If the member is unresponsive for this long, the
+     * request is retried.
+     */
     private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final Failure CLOSED = ReplyCallbacks.failure(Failure.Kind.STOPPED, "the client was closed");

@@ -86,7 +86,8 @@ public final class StoreRpcCaller implements Caller {
         if (hosts == null && !closed) {
             hosts = newHostCaller.get();
         }
-        // After close, fall back to the closed caller for members, which fails every call.
+        // "hosts" is null only if this object has been closed. In that case return "members", which is closed too and
+        // fails every call.
         return Objects.requireNonNullElse(hosts, members);
     }
 

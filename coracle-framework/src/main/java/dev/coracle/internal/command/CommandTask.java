@@ -60,7 +60,7 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
      * Completes {@code reply} with the outcome of a deduplicated command. The outcome is a new result, a refusal, or
      * the cached result of an earlier attempt.
      */
-    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine returns an R for every command.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine's results have type R.
     final void complete(@Nullable Object outcome, Reply<R> reply) {
         if (outcome instanceof ClientSessionTable.Outcome.Applied applied) {
             reply.done((R) applied.result());

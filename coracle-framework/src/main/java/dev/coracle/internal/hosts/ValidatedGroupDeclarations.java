@@ -68,7 +68,10 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
         declarations.types().forEach(type -> sample(type, type.name(), type.name()));
     }
 
-    /** Creates the settings of one replica, and checks them against those of earlier types of the same name. */
+    /**
+     * Creates the settings for one sample replica of a group type. Fails if a type with the same name was declared
+     * earlier with other codecs or another number of replicas.
+     */
     private MemberConfiguration<?, ?, ?> sample(GroupTypeSettings<?, ?, ?> type, String declaration, String group) {
         MemberConfiguration<?, ?, ?> first = newReplica.apply(type, group);
         if (!shapeOf(first).equals(shapeOf(samples.computeIfAbsent(type.name(), name -> first)))) {

@@ -68,9 +68,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
      */
     public sealed interface Outcome {
         /**
-         * The decision to become one of a cluster's initial members.
+         * The decision that this process bootstraps a new cluster, as one of its initial members.
          *
-         * @param incarnations the incarnations of the initial members, in the order of {@code members}
+         * @param incarnations the data directory IDs of the initial members, in the order of {@code members}
          */
         record Found(long clusterId, List<Member> members, List<Long> incarnations) implements Outcome {}
 
@@ -92,8 +92,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private static final Pattern FIRST_POD = Pattern.compile("([^.:]+-)0([.:].*)");
 
     /**
-     * The number of further StatefulSet pods that are probed for an existing cluster, in addition to the pods of the
-     * initial members. With three initial members, this covers a cluster of nine.
+     * The number of extra Kubernetes StatefulSet pods to ask whether a cluster already exists. These are the pods whose
+     * ordinals follow those of the initial members. With three initial members, pods 3 to 8 are asked.
      */
     private static final int LATER_PODS = 6;
 
@@ -107,9 +107,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final Caller caller;
 
     /**
-     * The number of times that this process had confirmed its empty directory in the first founder's final check before
-     * bootstrapping, as of the start of this process's latest poll. If the number has grown since then, the poll's
-     * result is outdated.
+     * The value of {@code port.promises()} when this process began its latest poll of the others. That counter
+     * increases each time this process tells the first founder, in the final check before bootstrapping, that its data
+     * directory is empty. If the counter has increased since the poll began, the poll's result must be discarded.
      */
     private long promises;
 
@@ -205,7 +205,10 @@ public final class BootstrapDiscovery implements AutoCloseable {
         }
     }
 
-    /** Polls the other addresses until it is clear whether to bootstrap or to join. Blocks the calling thread. */
+    /**
+     * Polls the other configured processes until it is clear whether this process should bootstrap a new cluster or
+     * join an existing one. Blocks the calling thread.
+     */
     public Outcome next() throws StartException {
         while (true) {
             if (!status.isEmpty()) {
@@ -224,16 +227,17 @@ public final class BootstrapDiscovery implements AutoCloseable {
     }
 
     /**
-     * Commits to the result of the last call to {@link #next}. Returns false if that result is no longer valid. After a
-     * successful call, this process no longer tells other processes that its data directory is empty.
+     * Makes the outcome that {@link #next} last returned final. Returns false instead if that outcome has become
+     * outdated. Once this method has returned true, this process stops telling other processes that its data directory
+     * is empty.
      */
     public boolean decide() {
         return port.decide(promises);
     }
 
     /**
-     * Records what the search is waiting for. The status is logged, reported to callers, and included in the error if
-     * the start is interrupted.
+     * Records what the discovery is waiting for. The text is logged and is reported to other processes that call this
+     * one. It also appears in the error if the member's start is interrupted.
      */
     public void waitFor(String what) {
         status = "it waits for " + what;

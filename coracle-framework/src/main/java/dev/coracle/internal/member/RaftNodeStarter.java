@@ -37,8 +37,9 @@ public final class RaftNodeStarter {
     private final ReplicatedState<?, ?> replica;
     private final ReusableStateMachineWrapper<?, ?> machine;
     /**
-     * Tells whether the check that the state machine reproduces the effects recorded in its log has finished. The
-     * member's start is not complete until then.
+     * Returns true once the startup check of the state machine has finished. The check verifies that replaying the log
+     * produces the same events, messages and timers as were recorded earlier. The member's start is not complete until
+     * then.
      */
     private final BooleanSupplier fitsLog;
 

@@ -97,10 +97,10 @@ final class NewVoterQuorumCheck {
     private boolean lastPoll;
 
     /**
-     * Creates the check for one change.
+     * Creates the check for one membership change.
      *
-     * @param joiners the learners that an earlier step of the same request has added
-     * @param reply receives the IDs of the new voters that keep up
+     * @param joiners the nodes that the same request has already added as learners
+     * @param reply receives the IDs of the voters in the new configuration that proved to be up to date
      */
     NewVoterQuorumCheck(
             LeaderTaskContext local,
@@ -118,7 +118,10 @@ final class NewVoterQuorumCheck {
         this.maxWaitNanos = Math.max(GroupAddressBook.TIMEOUT.toNanos(), local.electionNanos());
     }
 
-    /** Returns a refusal that members retry automatically until the caller's deadline. */
+    /**
+     * Returns a failure of a kind that makes the requesting member retry the membership change automatically, until the
+     * request's deadline.
+     */
     static Failure retryable(String text) {
         return ReplyCallbacks.failure(Failure.Kind.CHANGE_PENDING, text);
     }
@@ -219,8 +222,9 @@ final class NewVoterQuorumCheck {
     private void checkBarrier(Status status) {
         List<Long> stored = stored(status, index);
         stored.stream().filter(change.voters()::contains).forEach(this::askWhetherApplied);
-        // If the change only removes voters that have not even stored the test entry, do not require the other voters
-        // to have applied it. Such a change is safe however slowly they apply entries.
+        // Normally a voter passes the check only if it has applied the empty test entry. On the last poll, storing that
+        // entry is enough if the change adds no voter and removes only voters that have not stored it. Removing such
+        // lagging voters is safe even if the remaining voters apply entries slowly.
         boolean dropsOnlyLagging = lastPoll
                 && change.gaining().isEmpty()
                 && change.losing().stream().noneMatch(stored::contains);
@@ -255,8 +259,8 @@ final class NewVoterQuorumCheck {
         byte[] request = RpcCalls.awaitAppliedRequest(voter, index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
-                    // Coracle's first release and raftify nodes do not support this call. For them, it is enough to
-                    // have stored the test entry.
+                    // Also accept a voter that rejected this RPC. Coracle's first release and raftify nodes do not
+                    // support the RPC, so they pass the check by merely storing the empty test entry.
                     if (error == null
                             || RpcCalls.leaderFailure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
                         applied.add(voter);
@@ -314,9 +318,12 @@ final class NewVoterQuorumCheck {
     }
 
     /**
-     * Refuses the membership change. Normally the refusal makes the caller retry automatically. Close to the deadline,
-     * a different failure kind is used, which callers of all versions pass on to the application. Another attempt would
-     * have too little time, and would wrongly blame healthy members or end with an unknown outcome.
+     * Fails the request with a refusal of the membership change. Normally the failure is of a kind that the caller
+     * retries automatically.
+     *
+     * <p>Close to the deadline, the kind is {@code REFUSED_TRANSFER} instead, which callers of all versions report to
+     * the application without retrying. A retry would have too little time. It would either report healthy members as
+     * lagging, or end with an unknown outcome.
      */
     private void refuse(String text) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;

@@ -24,8 +24,8 @@ public interface RootMembershipProtocol extends MembershipProtocol {
     Membership initialMembership(ClusterIdentityFile file) throws StartException;
 
     /**
-     * Returns whether this member may vote only after the other initial members have confirmed that its ID has not been
-     * used before.
+     * Returns whether this member must wait for a confirmation before it may vote. The confirmation comes from the
+     * cluster's other initial members, and states that no earlier node has used this member's ID.
      */
     boolean needsConfirmation(ClusterIdentityFile file);
 
@@ -39,8 +39,8 @@ public interface RootMembershipProtocol extends MembershipProtocol {
             throws StorageException;
 
     /**
-     * Returns a future that completes when a joining member has been promoted, or has caught up and is only waiting for
-     * other members to recover.
+     * Returns a future that completes when this member, after joining as a learner, has been promoted to voter. The
+     * future also completes if this member has caught up, but cannot be promoted until other members recover.
      */
     CompletableFuture<VoidResult> promoted();
 

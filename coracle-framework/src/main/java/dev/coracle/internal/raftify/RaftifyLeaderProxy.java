@@ -97,7 +97,7 @@ public final class RaftifyLeaderProxy {
      * Performs a task by translating it to raftify's requests. Does not block, and completes {@code reply} exactly
      * once.
      */
-    @SuppressWarnings("unchecked") // The reply's type is the result type of the task.
+    @SuppressWarnings("unchecked") // Each reply matches its task's result type.
     void perform(LeaderTask<?> task, long deadlineNanos, Reply<?> reply) {
         if (task instanceof ProposeTask<?> command) {
             if (!ProposeTask.refusesEmpty(command.data, reply)) {

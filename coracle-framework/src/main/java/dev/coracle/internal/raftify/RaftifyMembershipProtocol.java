@@ -145,7 +145,8 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
 
     @Override
     public void leaderChanged(long leader) {
-        // Forget which addresses run raftify, because a different implementation may be listening there by now.
+        // Clear the cache of which addresses run raftify. A node may have been restarted with a different
+        // implementation at the same address.
         forwarder.forgetAll();
     }
 

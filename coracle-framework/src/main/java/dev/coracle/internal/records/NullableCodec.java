@@ -37,7 +37,7 @@ public final class NullableCodec<T> implements Codec.LenientForResults<@Nullable
     }
 
     @Override
-    @SuppressWarnings("NullAway") // The checker does not see that this codec's values may be null.
+    @SuppressWarnings("NullAway") // NullAway does not see that this codec's values may be null.
     public @Nullable T decode(byte[] bytes) {
         return read(bytes, guarded);
     }

@@ -121,7 +121,7 @@ public final class LeaderTaskCodec {
         return request(task, relayed, false, leftNanos);
     }
 
-    /** Encodes a task with a {@link Head}. */
+    /** Encodes a request that consists of a header (see {@link Head}) followed by the task. */
     static byte[] request(LeaderTask<?> task, boolean relayed, boolean namesLeader, long leftNanos) {
         ByteWriter out = new ByteWriter()
                 .int8(!relayed ? 0 : namesLeader ? NAMING_RELAY : 1)
@@ -187,7 +187,7 @@ public final class LeaderTaskCodec {
                 .toByteArray();
     }
 
-    @SuppressWarnings("NullAway") // The result is null on failure, or if the state machine returned null.
+    @SuppressWarnings("NullAway") // A Response's result is null after a failure, and may be on success.
     static <T extends @Nullable Object> Response<T> read(
             byte[] reply, LeaderTask<T> task, @Nullable CodecSchema written) throws MalformedException {
         if (isNullResult(reply)) {

@@ -40,7 +40,7 @@ public abstract class RemoteResponseHandler implements BiConsumer<byte @Nullable
     }
 
     @Override
-    @SuppressWarnings("NullAway") // As with any future, the response is null only if there is an error.
+    @SuppressWarnings("NullAway") // "reply" is non-null whenever "error" is null.
     public final void accept(byte @Nullable [] reply, @Nullable Throwable error) {
         if (error != null) {
             onError(error);

@@ -302,9 +302,9 @@ public final class RetryingRequest<T extends @Nullable Object>
             // Retry only if an earlier attempt has an unknown outcome, which a retry can resolve, or if this attempt
             // failed because its own timeout expired.
             case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
-            // Retry a refused command if an earlier attempt has an unknown outcome, because the refusal may be
-            // temporary, and only a command that reaches the log can reveal that outcome. Never retry a refused query
-            // or call, because it may have been refused for hanging or crashing a leader.
+            // Retry a refused command only if an earlier attempt has an unknown outcome. The refusal may be temporary,
+            // and a retry that reaches the log reveals whether the earlier attempt was applied. Never retry a refused
+            // query, or a call that is retried like one. It may have been refused because it hung or crashed a leader.
             case COMMAND_REFUSED ->
                 lastUnknown != null && !task.isReadOnly() && !task.isRepeatedAsQuery() && ++refusals <= MAX_REFUSALS;
             case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED -> false;

@@ -12,7 +12,10 @@ final class UnansweredCallPolicy {
         /** A request that is safe to send twice, such as a command in a session. */
         IDEMPOTENT,
         QUERY,
-        /** A query that the receiving member has reported as keeping its state machine busy. */
+        /**
+         * A query that is known to be slow, because the member that received it has reported that the query is
+         * occupying its state machine.
+         */
         SLOW_QUERY
     }
 
@@ -21,11 +24,14 @@ final class UnansweredCallPolicy {
         /** The member responds to pings and still reports itself as the leader, so it may yet run the query. */
         LEADS,
         /**
-         * The member responds to pings, but is no longer the leader, and so will not start any more queries. This state
-         * is also used for a member whose version is too old to report slow queries.
+         * The member responds to pings but is no longer the leader, so it will not start to run any more queries. A
+         * member whose version is too old to report that a query is running slowly is treated the same way.
          */
         DEPOSED,
-        /** The member responds to pings, but only relays the call, so the state of the leader is unknown. */
+        /**
+         * The member responds to pings, but it only forwards the call to the leader. Whether the leader is responsive
+         * is unknown.
+         */
         RELAYS,
         SILENT,
         /** The member has been unresponsive for the whole timeout of an attempt. */
@@ -61,7 +67,8 @@ final class UnansweredCallPolicy {
                 }
                 yield contact == Contact.DEPOSED || mayBeLost ? Verdict.REPEAT : Verdict.GIVE_UP;
             }
-            // Keep waiting while the member is responsive: it refuses the query itself if the query hangs.
+            // Keep waiting as long as the member is responsive. If the query hangs, the member itself responds with a
+            // refusal.
             case SLOW_QUERY -> broken || (replaced && silent) ? Verdict.GIVE_UP : Verdict.WAIT;
         };
     }

@@ -22,15 +22,19 @@ import dev.coracle.internal.bytes.ByteWriter;
 public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final CompatibilityVersion NONE = new CompatibilityVersion(0, 0);
 
-    /** The format level of release 7b47f5f, which does not report its status. */
+    /**
+     * The first format level (data format version), used by release 7b47f5f. Members at this level do not support
+     * status requests.
+     */
     public static final int FIRST_LEVEL = 1;
 
-    /** The format level of release 50d68251. */
+    /** The second format level (data format version), used by release 50d68251. */
     public static final int SECOND_LEVEL = 2;
 
     /**
-     * The first format level whose members report their version, and therefore the lowest level that a cluster can
-     * require.
+     * The first format level (data format version) at which members report their version to each other. A cluster can
+     * require a level only if it can check its members' versions, so this is also the lowest level that can be
+     * required.
      */
     public static final int STATED_LEVEL = 3;
 
@@ -46,7 +50,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     /** The minimum version for checkpoints. */
     public static final CompatibilityVersion CHECKPOINTS = new CompatibilityVersion(STATED_LEVEL, true, 0);
 
-    /** The minimum version for effects and idempotency keys. */
+    /** The minimum version that supports effects (outgoing events, messages and timers) and idempotency keys. */
     public static final CompatibilityVersion EFFECTS = new CompatibilityVersion(6, false, 0);
 
     /** The minimum version for running a group on only some of the hosts. */
@@ -59,27 +63,32 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final CompatibilityVersion RECORDED_EFFECTS = new CompatibilityVersion(8, false, 0);
 
     /**
-     * The minimum version for normalizing the effects of each command before their digest is computed. The newer
-     * storage formats of entities also require this version.
+     * The minimum version that puts each command's events, messages and timers into a canonical order before computing
+     * their checksum. The newer storage formats of entities also require this version.
      */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
 
     /**
-     * Returns the version that hosts and their groups require from their first entry on. The value is stored in
-     * snapshots, so it must never change.
+     * Returns the minimum version that a cluster of hosts, and each of its groups, requires from the start of its log.
+     * The value is stored in snapshots, so it must never change.
      */
     public static CompatibilityVersion ofHosts(boolean onDisk) {
         return new CompatibilityVersion(FLAGGED_LEVEL, onDisk, 0);
     }
 
-    /** Creates a version from a level number in the encoding without a disk flag, in which 4 means level 3 on disk. */
+    /**
+     * Creates a version from a number that encodes both the format level and the kind of state machine. The number 4
+     * means level 3 with a disk-based state machine. Any other number is the level itself, with a state machine on the
+     * heap.
+     */
     public CompatibilityVersion(int number, int application) {
         this(number == STATED_ON_DISK ? STATED_LEVEL : number, number == STATED_ON_DISK, application);
     }
 
     /**
-     * Returns the minimum version for a command, derived from its codec and from the level and application version that
-     * the application declares for it.
+     * Returns the minimum version that all members need in order to apply a command. The result covers the given format
+     * level and application version, which the application has declared for the command. It also covers any format
+     * level that the codec needs to encode the command.
      */
     public static <C> CompatibilityVersion needed(C command, Codec<C> codec, int level, int application) {
         CompatibilityVersion needed = needed(level, application);
@@ -116,39 +125,40 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns whether this version, when stored as a cluster's minimum version, is encoded with a separate flag for
-     * disk-based state machines. Release 86047c16 cannot read that encoding.
+     * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from format level 5 on.
+     * Release 86047c16 cannot read that encoding.
      */
     public boolean isFlagged() {
         return level >= FLAGGED_LEVEL;
     }
 
     /**
-     * Returns the format level as it is encoded in a cluster's minimum version. This is the plain level, except that 4
-     * stands for a disk-based state machine at a level that has no separate disk flag.
+     * Returns the number that {@link #write} stores for the format level. This is normally the level itself. Below
+     * level 5 the encoding has no separate {@code onDisk} flag, so a disk-based state machine is stored as the number
+     * 4.
      */
     public int number() {
         return onDisk && !isFlagged() ? STATED_ON_DISK : level;
     }
 
     /**
-     * Returns the format level as it is reported to members of release 86047c16, which know no level above 3. The
-     * result is 4 for a disk-based state machine, and otherwise at most 3.
+     * Returns the format level in the encoding that release 86047c16 understands. That release knows only levels 1 to
+     * 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and
+     * otherwise the level capped at 3.
      */
     public int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
     }
 
-    /** Writes this version as a requirement, that is, as a cluster's minimum version. */
+    /** Writes this version in the encoding that is used for a cluster's minimum required version. */
     public ByteWriter write(ByteWriter out) {
         out.int32(number()).int32(application);
         return isFlagged() ? out.int8(onDisk ? 1 : 0) : out;
     }
 
     /**
-     * Reads a cluster's minimum version, or the backward-compatible first part of a member's version report. The flag
-     * for disk-based state machines is optional, because a member of an older release drops it when it forwards the
-     * data.
+     * Reads a version that was written by {@link #write} or {@link #writeStated}. The trailing {@code onDisk} byte may
+     * be missing, because a member of an older release drops that byte when it forwards a version.
      */
     public static CompatibilityVersion read(ByteReader in) throws MalformedException {
         CompatibilityVersion version = new CompatibilityVersion(in.int32("level"), in.int32("application"));
@@ -167,8 +177,9 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Writes the second part of a member's version report, which has the actual level. It must follow all fields that
-     * release 86047c16 reads.
+     * Writes the actual format level and the {@code onDisk} flag, which the older encoding of {@link #writeStated}
+     * cannot fully express. Call this after writing all fields that release 86047c16 reads, so that the release sees
+     * these bytes only as trailing data.
      */
     public ByteWriter writeLevel(ByteWriter out) {
         return out.int32(level).int8(onDisk ? 1 : 0);

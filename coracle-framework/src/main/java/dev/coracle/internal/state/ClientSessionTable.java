@@ -84,7 +84,10 @@ public final class ClientSessionTable {
         /** The command is a duplicate, and this is its cached, encoded result. */
         record Cached(byte[] result) implements Outcome {}
 
-        /** The command was not applied by this entry. */
+        /**
+         * The outcome of a log entry whose command was refused instead of applied. {@code kind} and {@code text} give
+         * the reason.
+         */
         record Refused(Failure.Kind kind, String text) implements Outcome {}
     }
 

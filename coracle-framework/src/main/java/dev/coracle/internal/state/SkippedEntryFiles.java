@@ -52,7 +52,10 @@ public record SkippedEntryFiles(Disk disk, Path directory) {
         }
     }
 
-    /** Deletes all skip files, such as those left by an earlier member. */
+    /**
+     * Deletes all {@code skip.*} files in the data directory, such as those left by a member that used the directory
+     * earlier.
+     */
     public void clear() throws StorageException {
         update(List.of(), 0, 0);
     }

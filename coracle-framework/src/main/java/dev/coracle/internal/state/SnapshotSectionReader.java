@@ -39,7 +39,10 @@ final class SnapshotSectionReader {
         return bytes;
     }
 
-    /** Returns a reader over the next bytes. That reader throws if the section ends too early. */
+    /**
+     * Reads the next {@code count} bytes of the section, and returns a {@code ByteReader} over them. If the section has
+     * fewer bytes left, the returned reader throws when it reaches their end.
+     */
     ByteReader fields(int count) throws IOException {
         return new ByteReader(next(count));
     }

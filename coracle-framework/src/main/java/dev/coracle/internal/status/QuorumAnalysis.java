@@ -66,8 +66,8 @@ final class QuorumAnalysis {
      */
     @Nullable
     String exemption(long id, int intendedVoters) {
-        // Do not treat an election or a snapshot transfer as an outage. Both finish on their own, and stopping a member
-        // would delay them.
+        // Decide by whether the voters can store entries, not by whether the group is committing right now. An election
+        // or a snapshot transfer also pauses commits, but finishes on its own, and stopping a member would delay it.
         if (count(this::mayStore) < majority || count(voter -> mayStore(voter) && !hangs(voter)) == 0) {
             return name + " cannot commit anyway: " + troubles(0);
         }
@@ -83,8 +83,8 @@ final class QuorumAnalysis {
         if (!voters.contains(id) || !mayStore(id)) {
             return null;
         }
-        // A replica whose state machine hangs still stores entries, so count such replicas when deciding whether one of
-        // them may restart. Restarting is the only way to fix them.
+        // If the member to restart has a hung state machine, count the other hung replicas toward the majority too.
+        // They still store log entries, and a restart is the only way to repair any of them.
         boolean enough = hangs(id)
                 ? count(voter -> voter != id && (keepsUp(voter) || (mayStore(voter) && hangs(voter)))) >= majority
                 : count(voter -> voter != id && keepsUp(voter)) >= majority;

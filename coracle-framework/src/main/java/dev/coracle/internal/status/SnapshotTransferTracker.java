@@ -71,8 +71,8 @@ public final class SnapshotTransferTracker implements SnapshotStore {
         private final long receiver;
 
         /**
-         * The offset at which the last read ended. A resumed transfer also reads past the part that the receiver
-         * already has.
+         * The number of snapshot bytes read so far. If an interrupted transfer was resumed, this includes the bytes
+         * that the receiver already has, because they are read again.
          */
         private volatile long position;
 

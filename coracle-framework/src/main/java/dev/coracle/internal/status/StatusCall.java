@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Sends the {@link CallKind#STATUS} call, and encodes and decodes its reply, a {@link MemberReport}. */
 public final class StatusCall {
-    /** The default timeout of the call. */
+    /** The default timeout for requesting a member's status report. */
     public static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** The {@link MemberReport#silence} of a member that is running, but whose version does not support this call. */
@@ -152,7 +152,8 @@ public final class StatusCall {
         report.usage()
                 .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
         GroupCounts groups = report.groups();
-        // Write the counts even for a member without groups, so that later versions can append fields.
+        // Always write the group counts, even for a member that has no groups. Fields that later versions append then
+        // have a fixed position.
         out.int32(groups.groups())
                 .int32(groups.leading())
                 .int32(groups.stalled())

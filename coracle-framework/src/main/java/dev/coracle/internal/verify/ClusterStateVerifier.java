@@ -108,8 +108,9 @@ public final class ClusterStateVerifier {
     }
 
     /**
-     * Asks one member to capture its state, as a test that the application's code does not hang. Members that are down,
-     * busy in other code, or running an older version are skipped in favor of the next candidate.
+     * Asks one of the candidates to capture its state as for a snapshot, to test that the application's capturing code
+     * does not hang. The next candidate is tried if a member is down, is busy with other application code, or runs a
+     * version that does not support the test.
      */
     private void tryPin(List<Member> candidates, Runnable next, Consumer<String> onSilence) {
         if (candidates.isEmpty()) {

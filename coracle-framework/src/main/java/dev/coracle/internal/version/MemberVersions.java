@@ -144,7 +144,10 @@ public final class MemberVersions implements GroupVersions {
                         || (usesLevels && required().isNone()));
     }
 
-    /** Polls the other members for their versions, for as long as this member needs them. */
+    /**
+     * Asks the other members for their versions, and repeats this periodically until {@code needsAnswers()} returns
+     * false.
+     */
     public void poll() {
         if (needsAnswers()) {
             for (long id : others()) {
@@ -190,8 +193,8 @@ public final class MemberVersions implements GroupVersions {
     }
 
     /**
-     * Records in the data directory which members run format level 1. If such a member is down when this member
-     * restarts, the record still prevents commands that it could not apply.
+     * Saves in the data directory the IDs of the members that run the oldest format level, 1. After a restart, this
+     * member then still refuses commands that those members could not apply, even if they are down and cannot be asked.
      */
     private void persist() {
         try {

@@ -12,12 +12,13 @@ import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
 
 /**
- * Makes the cluster require a minimum version, and succeeds once it does.
+ * A task that raises the minimum version that the cluster requires of its members. It succeeds once the requirement is
+ * in effect.
  *
- * @param leader performs the task on the leader; not part of the encoding
+ * @param leader the local handler that executes the task if this member is the leader; it is not sent over the network
  */
 public record RequireVersionTask(CompatibilityVersion version, Leader leader) implements VoidLeaderTask {
-    /** The leader's side of the task. */
+    /** The handler that executes a {@code RequireVersionTask} on the leader. */
     public interface Leader {
         void require(CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply);
     }
@@ -66,7 +67,8 @@ public record RequireVersionTask(CompatibilityVersion version, Leader leader) im
 
     public static RequireVersionTask read(ByteReader in, Leader leader) throws MalformedException {
         CompatibilityVersion version = CompatibilityVersion.read(in);
-        // Refuse lower levels, because members of those levels cannot read the entry and would stop.
+        // Refuse a level below STATED_LEVEL. Such a requirement would allow members that cannot decode the log entry
+        // that records it, and they would stop.
         ByteReader.require(
                 version.level() >= CompatibilityVersion.STATED_LEVEL,
                 "level",

@@ -34,11 +34,13 @@ public final class VersionCall {
     private static final int ATTEMPTS = 3;
 
     /**
-     * A node's response to the version call, or a substitute if it did not respond.
+     * A node's response to a request for its version. If the node did not respond, the caller creates an instance that
+     * says so.
      *
      * @param version the node's version, or {@link CompatibilityVersion#NONE} if the node did not respond
-     * @param problem why the node did not respond or could not raise its {@link DirectoryMinimumVersion}; empty on success
-     * @param founding how the node bootstrapped the cluster; sent only by initial members
+     * @param problem why the node did not respond or could not raise its {@link DirectoryMinimumVersion}; empty on
+     *     success
+     * @param founding the node's record of how the cluster was bootstrapped; only the initial members send it
      */
     public record Answer(CompatibilityVersion version, String problem, Founding founding) {
         private static final Answer LATE = silent("timed out");

@@ -8,7 +8,10 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 
-/** Takes the commands of a {@link JRaftClient} from a node's RPC server, and answers with the code of their status. */
+/**
+ * Handles the commands that a {@link JRaftClient} sends to a node's RPC server. Each command is submitted to the node,
+ * and the response contains the resulting JRaft status code.
+ */
 final class CommandProcessor implements RpcProcessor<byte[]> {
     private final Node node;
 
@@ -22,7 +25,7 @@ final class CommandProcessor implements RpcProcessor<byte[]> {
         return CommandSerializer.TYPE;
     }
 
-    /** The thread that has read the command: the node takes it without blocking. */
+    /** Runs requests directly on the RPC thread that read them, because submitting a command does not block. */
     @Override
     public Executor executor() {
         return Runnable::run;

@@ -68,7 +68,9 @@ public final class AeronClient implements Target {
     }
 
     /**
-     * Retries sending a message while the leader is overloaded or dead. Polling in between also discovers a new leader.
+     * Retries sending the current message until Aeron accepts it, and returns false on a timeout. Aeron rejects
+     * messages while the leader is overloaded or dead. The method polls between attempts, which lets the client learn
+     * of a new leader.
      */
     private boolean offerAgain(int length) {
         long begin = System.nanoTime();
@@ -81,7 +83,7 @@ public final class AeronClient implements Target {
         return false;
     }
 
-    @SuppressWarnings("unused") // The parameters are those of Aeron's listener.
+    @SuppressWarnings("unused") // Aeron's listener interface dictates the parameters.
     private void onAnswer(long session, long timestamp, DirectBuffer buffer, int offset, int length, Header header) {
         long number = buffer.getLong(offset);
         while (!open.isEmpty() && open.element().number <= number) {

@@ -21,9 +21,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Measures the cost of creating and deleting a group in the catalogs of 32 hosts: choosing the hosts, applying the
- * entries, and finding the changed rows. No replicas run, because the heartbeats of thousands of groups would hide that
- * cost.
+ * Measures how long the catalogues (replicated lists of groups) of 32 hosts take to create and delete one group. The
+ * time covers choosing the group's hosts, applying the log entries, and finding the changed records. No replicas are
+ * started, because the heartbeats of thousands of groups would dominate the measurement.
  */
 final class CatalogueCost {
     private static final List<Long> HOSTS =
@@ -50,8 +50,8 @@ final class CatalogueCost {
     }
 
     /**
-     * Returns the median cost in microseconds with 20 groups and with the maximum number of groups, measured
-     * alternately.
+     * Returns two median times, in microseconds, for creating and deleting a group. The first is for a catalogue of 20
+     * groups, and the second for one with the maximum number of groups. The two cases are measured alternately.
      */
     static double[] compare() {
         List<CatalogueCost> sizes = List.of(new CatalogueCost(20), new CatalogueCost(CatalogueState.MAX_GROUPS));

@@ -69,13 +69,19 @@ final class Hosts implements AutoCloseable {
         processes.get(process).ask(HostProcess.Verb.AWAIT_LEADERS + " " + deadId, Duration.ZERO);
     }
 
-    /** Lets the first process send commands to the leaders. It must have all hosts. */
+    /**
+     * Makes the first child process send commands to the groups' leaders, and returns the measurement. All hosts must
+     * run in that one process.
+     */
     Sample propose(int inFlight, Duration time) throws InterruptedException, TrialException {
         return Sample.parse(
                 processes.get(0).ask(HostProcess.Verb.PROPOSE + " " + inFlight + " " + time.toMillis(), time));
     }
 
-    /** Like {@link #propose}, but through any host, and to only some of the groups. */
+    /**
+     * Measures requests like {@link #propose}, with two differences. A request may be sent through any host rather than
+     * the leader's, and only {@code groups} of the groups receive requests.
+     */
     Sample callAnywhere(HostProcess.Verb verb, int inFlight, int groups, Duration time)
             throws InterruptedException, TrialException {
         return Sample.parse(processes.get(0).ask(verb + " " + inFlight + " " + time.toMillis() + " " + groups, time));

@@ -104,7 +104,7 @@ final class StoreRace {
             MarkdownTable table = new MarkdownTable(
                     List.of(format("requests a second, for %,d keys", EtcdApi.KEYS)),
                     List.of("Coracle", version, "ratio"));
-            // etcd needs no JIT warm-up, so only write its keys.
+            // Warm up Coracle's JIT compiler. etcd needs no warm-up, so its short run only creates the keys.
             new Meter(coracle::put).measure(MANY, warmUp.toMillis() * 2 / 3);
             new Meter(coracle::get).measure(MANY, warmUp.toMillis() / 3);
             new Meter(etcd::put).measure(MANY, turn.toMillis());
@@ -142,8 +142,8 @@ final class StoreRace {
     }
 
     /**
-     * Measures lock handovers with a long and a short queue. The short queue comes last, so that late JIT compilation
-     * cannot favor the long one.
+     * Measures how fast a lock passes from one holder to the next, first with many waiters and then with few. In this
+     * order, any JIT compilation during the run can only make the case with many waiters look worse.
      */
     MarkdownTable queue() throws IOException, InterruptedException, TrialException {
         try (Servers servers = new Servers(trials, Service.CORACLE)) {
@@ -162,7 +162,10 @@ final class StoreRace {
         }
     }
 
-    /** Measures a queue of one length, adds its row to the table, and returns the CPU time per handover. */
+    /**
+     * Measures how fast a lock passes between holders while {@code waiters} clients wait for it. Adds the result to the
+     * table as a row, and returns the CPU time per handover.
+     */
     private Spread addHandovers(LockQueue queue, int waiters, MarkdownTable table)
             throws InterruptedException, TrialException {
         queue.pass(turn);
@@ -195,8 +198,9 @@ final class StoreRace {
     }
 
     /**
-     * Measures a store of one size, adds its row to the table, and returns the time of each operation. The operations
-     * share the warm-up and measurement time.
+     * Measures put, get and lock operations on a store with {@code keys} keys. Adds the results to the table as a row,
+     * and returns the time that each kind of operation takes. The configured warm-up and measurement times are divided
+     * among the three kinds.
      */
     private List<Spread> addTimes(int keys, MarkdownTable table)
             throws IOException, InterruptedException, ExecutionException, TrialException {

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class ScriptLog implements RaftLogger {
     private StringBuilder text = new StringBuilder();
 
-    /** The lowest log level to include, or null for {@code NONE}. */
+    /**
+     * The lowest level of log lines to include in the output, or null if the script has set the level to {@code NONE}.
+     */
     private @Nullable Level level = Level.DEBUG;
 
     /** A piece of a command's code that prints output. */

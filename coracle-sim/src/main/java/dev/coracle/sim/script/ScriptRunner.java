@@ -36,9 +36,10 @@ public final class ScriptRunner {
     }
 
     /**
-     * Runs a text up to the first difference.
+     * Runs a script that is given as a string. Stops at the first command whose output differs from the expected
+     * output.
      *
-     * @param file names the text in the result
+     * @param file the file name that identifies the script in the result; the file is not read
      */
     public static ScriptResult run(Path file, String text) {
         List<Directive> directives;

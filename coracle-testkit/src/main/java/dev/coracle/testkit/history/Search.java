@@ -70,8 +70,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
      */
     private final Map<S, int[]> needing = new HashMap<>();
     /**
-     * Caches, for a state of the model, the indexes of the operations that can produce the state. The index of an
-     * unanswered operation is stored as {@code ~index}.
+     * A cache that maps a state of the model to the operations that can lead to that state. An answered operation is
+     * stored as its index, and an unanswered one as the bitwise complement of its index.
      */
     private final Map<S, int[]> making = new HashMap<>();
     /**
@@ -159,7 +159,7 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
         previousWithEqualInput = previousWithEqualInput();
     }
 
-    @SuppressWarnings("NullAway") // A completed operation's output is null only if O allows null.
+    @SuppressWarnings("NullAway") // The output is null only if type O is nullable.
     private static <O extends @Nullable Object> O output(Effect<?, O> effect) {
         return effect.representative().output();
     }
@@ -510,8 +510,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the search node that got furthest through the history, that is, the one with the highest rank. Returns
-     * null if the search created no node, because the model ruled out every initial state in {@code starts}.
+     * Returns the search node that has linearized the longest prefix of the answered operations. Returns null if the
+     * search created no node, which happens if the model rules out every initial state.
      */
     @Nullable
     Configuration<S> furthest() {
@@ -537,9 +537,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns all states of the model that the search passed through on its way to linearizing the answered operations
-     * 0 to {@code rank}. The set is sure to be complete only if the search was exhaustive, or failed at a later
-     * operation.
+     * Returns every model state that the search visited until it had linearized the answered operations with indexes 0
+     * to {@code rank}. Other states may be possible too, unless the search explored all alternatives. It did so if it
+     * was run exhaustively, or if it failed at an operation after {@code rank}.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);

@@ -21,8 +21,8 @@ record GroupImage(
      * Returns a copy of this log without the committed entries up to the given index. This instance must not be used
      * afterward.
      *
-     * <p>The entries may have been compacted after this copy was taken. Omitting them is still safe, because the
-     * journal records that made them obsolete become durable before the journal's snapshot takes effect.
+     * <p>It is safe to omit entries that the group compacted only after this image was taken. The journal records that
+     * allowed the compaction are synced to disk before the journal snapshot with this image takes effect.
      */
     GroupImage releasedUpTo(long index) {
         long base = Math.min(index, state.commit());

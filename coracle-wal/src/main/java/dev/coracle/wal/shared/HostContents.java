@@ -165,7 +165,8 @@ public final class HostContents {
     private void read(GroupLog group, long from, long to, WalContents.EntrySink sink)
             throws StorageException, IOException {
         for (long next = from; next <= to; ) {
-            // Entries are never released in this read-only view, so each read returns at least one.
+            // This loop terminates: nothing compacts the log in this read-only view, so each read returns at least one
+            // entry.
             for (Entry entry : reader.read(group, next, to + 1, PAGE_BYTES)) {
                 sink.accept(entry);
                 next++;

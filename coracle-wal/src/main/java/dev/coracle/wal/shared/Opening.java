@@ -31,7 +31,8 @@ final class Opening {
     private static final Logger LOG = LoggerFactory.getLogger(Opening.class);
 
     /**
-     * The default metadata of the journal, which prevents a standalone member's log from being opened as a shared log.
+     * The default metadata in the headers of the journal's segment files. Opening a log checks its metadata, so a
+     * standalone member's log cannot be opened as a shared log by mistake.
      */
     private static final String METADATA = "coracle shared log";
 

@@ -13,9 +13,9 @@ import java.util.Set;
  */
 final class JobQueueScanCursors {
     /**
-     * How long a shard must have been full before it skips the timers and messages whose output does not fit. Shorter
-     * backpressure is normal. Skipping then would waste work, because each skipped command is run and its changes are
-     * discarded.
+     * How long a shard must have been out of capacity before it starts to skip the timers and messages whose output
+     * does not fit. A shorter lack of capacity is normal backpressure. Skipping is expensive, because each skipped
+     * command is first run and its changes are then discarded.
      */
     private static final long OUTAGE_MILLIS = 1000;
 
@@ -30,12 +30,16 @@ final class JobQueueScanCursors {
     private Full full = Full.NOTHING;
     private long fullSinceMillis;
 
-    /** Whether the shard has been full for so long that it skips the timers and messages whose output does not fit. */
+    /**
+     * Whether the shard has been out of capacity for at least {@code OUTAGE_MILLIS}. If so, the leader skips each timer
+     * or message that would produce more output than the shard can store.
+     */
     boolean isOutage;
 
     /**
-     * The log index on which the last proposed batch was based. If the shard's last accepted batch still has this
-     * index, the proposed batch was rejected.
+     * The log index of the shard state from which the leader computed its last proposed batch of changes, or -1. If the
+     * next batch is computed from the same index, the state has not changed, so the proposed batch must have been
+     * rejected.
      */
     long proposedBasis = -1;
 
@@ -58,8 +62,8 @@ final class JobQueueScanCursors {
 
     void save(TimerAndMessageQueue jobs) {
         for (TimerOrMessageJob.Lane lane : TimerOrMessageJob.Lane.values()) {
-            // Always remember the position in the queue of paused items, because the shard's metadata stores no cursor
-            // for that queue.
+            // The position in the queue of paused timers and messages is always saved here, because the shard's
+            // replicated metadata has no cursor for that queue.
             if (lane == TimerOrMessageJob.Lane.PAUSED
                     || (lane != TimerOrMessageJob.Lane.INBOX
                             && jobs.indexOf(lane).hasSkipped())) {

@@ -9,10 +9,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The codec of an entity state, a table row, a request or a result. Callers send the checksum of their schema, and
- * receive the leader's schema only if that differs.
+ * The codec of an entity state, a table row, a request or a result. A caller sends the checksum of its own schema to
+ * the leader. If the leader's schema has a different checksum, the leader includes its schema in the response.
  */
-@SuppressWarnings({"unchecked", "NullAway"}) // The codec was made for T, and decodes null only from null.
+@SuppressWarnings({"unchecked", "NullAway"}) // The wrapped codec has type T, and may decode null.
 public final class EntityValueCodec<T extends @Nullable Object> {
     public static final EntityValueCodec<EntityReport> REPORTS = new EntityValueCodec<>("report", EntityReport.class);
     public static final EntityValueCodec<ParkedWork> PARKED = new EntityValueCodec<>("parked work", ParkedWork.class);
@@ -85,7 +85,10 @@ public final class EntityValueCodec<T extends @Nullable Object> {
         return new Answer(value, null, callersChecksum == checksum ? null : shape);
     }
 
-    /** Decodes a value from a response on the caller's side, ignoring fields that this version does not know. */
+    /**
+     * Decodes a value that a caller has received in the leader's response. Fields that the caller's version of the type
+     * does not have are ignored.
+     */
     public T read(byte[] value, Answer answer) {
         try {
             return (T) codec.decodeResult(value);

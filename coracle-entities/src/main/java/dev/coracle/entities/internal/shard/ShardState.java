@@ -54,7 +54,10 @@ public final class ShardState {
         return head;
     }
 
-    /** Reloads the metadata after the rows have been opened or replaced. */
+    /**
+     * Reads the shard's metadata row into the cache. Called after the row store has been opened or its contents have
+     * been replaced.
+     */
     void load() {
         head = Objects.requireNonNullElse(rows.get(RowKeys.head(), ShardMetadata.CODEC), ShardMetadata.NONE);
         tellNeighbours.accept(head.progress());

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
  */
 abstract class CallListener extends ServerCall.Listener<byte[]> {
     /**
-     * A call that has been admitted.
+     * A gRPC call that the server has accepted for processing.
      *
      * @param onReleased runs once, when the call has ended and has no work in progress
      */
@@ -42,7 +42,7 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
 
     abstract void handle(byte[] request) throws CodecException;
 
-    /** Called when memory has become available for a waiting response. */
+    /** Called when memory has become available for a response that could not be sent earlier for lack of memory. */
     abstract void onRoom();
 
     /** Checks whether the call needs {@link #onTick}. Thread-safe. */

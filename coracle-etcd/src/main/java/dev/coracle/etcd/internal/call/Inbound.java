@@ -123,7 +123,9 @@ final class Inbound extends Http2FrameListenerDecorator {
         private final ChannelHandlerContext context;
         private final Http2Stream stream;
 
-        /** The sizes of the frames that gRPC still holds, oldest first. */
+        /**
+         * The sizes of this stream's received HTTP/2 frames that gRPC has buffered but not yet consumed, oldest first.
+         */
         private final Deque<Integer> frames = new ArrayDeque<>(2);
 
         private long frameBytes;

@@ -232,8 +232,8 @@ final class Http1Connection extends ChannelDuplexHandler {
             if (!last) {
                 return context.writeAndFlush(new DefaultHttpContent(content));
             }
-            // End the exchange in a separate task. The write may complete immediately, and the next request must not
-            // start inside this one.
+            // Finish this request in a separate event loop task. The write listener may run immediately, and would
+            // otherwise start the next request while the current request's handler is still on the stack.
             return context.writeAndFlush(new DefaultLastHttpContent(content))
                     .addListener(written -> context.executor().execute(() -> {
                         closing |= !written.isSuccess();

@@ -13,8 +13,8 @@ import java.io.UncheckedIOException;
 import java.io.Writer;
 
 /**
- * A response that is translated from protobuf to JSON. The translation runs twice, first to compute the size and then
- * to write the output, so that the JSON takes no memory before memory has been reserved for it.
+ * A response that is translated from protobuf to JSON. The translation runs twice. The first pass only computes the
+ * size, so that memory can be reserved for the JSON. The second pass writes the output.
  */
 public final class JsonResponse implements Response {
     private static final int BUFFER_CHARS = 512;

@@ -144,9 +144,10 @@ final class Contender {
     }
 
     /**
-     * Returns the operation to run if this call's queue key already exists. It normally rewrites the key, so that a
-     * delayed deletion by an abandoned earlier call no longer matches. If an earlier call has already acquired the lock
-     * with this key, no deletion is pending, and the key is written only if its value must change.
+     * Returns the operation to run if this call's key is already in the lock's queue. An abandoned earlier call may
+     * still have a deletion of that key in flight, which applies only to the key version that the earlier call wrote.
+     * The operation therefore normally rewrites the key, which makes the deletion fail. If the earlier call acquired
+     * the lock, no deletion is pending, and the key is rewritten only if its value must change.
      */
     private Op takeOver(Op.Put put) {
         Op.Put again = setsValue ? put : new Op.Put(put.key(), ByteString.EMPTY, 0, 0, true, true, false);
@@ -160,12 +161,12 @@ final class Contender {
     }
 
     /**
-     * Checks this call's position in the queue. The call succeeds if its key is first, and fails if its key is gone.
-     * Otherwise it waits for a change of its own key or of the key directly ahead, so that releasing a lock wakes only
-     * one waiter.
+     * Checks this call's position in the lock's queue. The call succeeds if its key is first, and fails if its key has
+     * been deleted. In all other cases, the call waits until its own key or the key directly ahead of it changes.
+     * Releasing a lock therefore wakes only one waiter.
      *
-     * @param fresh whether the key was just written, in which case the local state is known to be recent once it
-     *     includes that write
+     * @param fresh whether this call has just written its key. If so, any local state that includes the write is recent
+     *     enough to decide the call
      */
     private void look(Enqueued own, boolean fresh) {
         endWaits();
@@ -175,7 +176,8 @@ final class Contender {
         Parsers.LeaderKey place = own.place();
         StoreState state = backend.feed().state();
         if (state.revision() < own.revision()) {
-            // This member has not applied the write yet, so a missing key does not mean that it was deleted.
+            // This member has not yet applied the write that created the call's key. Wait for that write, because the
+            // key would otherwise seem to have been deleted.
             waitFor(own, state, List.of(Span.all()));
             return;
         }
@@ -187,7 +189,8 @@ final class Contender {
         } else if (fresh) {
             decide(place, state);
         } else {
-            // Decide on the latest state, because this member may not have applied the lease's expiry yet.
+            // Read the cluster's latest state before granting the lock. The caller's lease may have expired and its key
+            // been deleted, although this member has not applied that yet.
             call.whenDone(backend.repeating(backend::latestState), latest -> decide(place, latest));
         }
     }
@@ -247,8 +250,8 @@ final class Contender {
                 Compare.Relation.GREATER,
                 place.createRevision() - 1,
                 ByteString.EMPTY);
-        // If the key already existed, keep it while it is first in the queue: an earlier call may have told the client
-        // that it holds the lock.
+        // Do not delete a key that existed before this call and is first in the queue. An earlier call with the same
+        // lease may already have told the client that it holds the lock.
         return Op.when(Compare.modRevision(own, enqueued.revision()))
                 .then(enqueued.created() ? Op.delete(own) : Op.when(first).otherwise(Op.delete(own)));
     }

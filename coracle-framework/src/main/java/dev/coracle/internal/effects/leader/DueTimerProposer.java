@@ -12,7 +12,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Logs an entry for each timer that is due. Confined to the leader's worker. */
+/**
+ * Fires each due timer by proposing a log entry for it. Runs only on the leader, and only on its
+ * {@code EffectProcessingThread}.
+ */
 public final class DueTimerProposer {
     private static final int MAX_IN_FLIGHT = 512;
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -35,8 +38,9 @@ public final class DueTimerProposer {
     private boolean firing;
 
     /**
-     * The maximum number of timers to fire in one batch. The limit is lowered when a firing timer schedules another
-     * timer with an earlier time, because the rest of that batch is then out of order and is wasted.
+     * The maximum number of timers to fire in one batch of proposals. A firing timer can schedule a new timer that is
+     * due before the remaining timers of the batch. The remaining proposals are then out of order and have no effect,
+     * so this limit is lowered when that happens.
      */
     private int batchLimit = MAX_IN_FLIGHT;
 
@@ -72,7 +76,9 @@ public final class DueTimerProposer {
         if (firstMillis > nowMillis) {
             alarm.ringAt(firstMillis, nowMillis, again);
         } else if (limits.backlog.isFull() || closure.isComplete()) {
-            // Poll, because a full backlog or a deletion fence may end without any change in this group.
+            // Timers cannot fire while the backlog of outgoing events and messages is full, or while the group refuses
+            // input before its deletion. Check again later, because either condition can end without any change in this
+            // group's state.
             alarm.ringIn(proposals.timing().electionNanos(), again);
         } else {
             long knownIndex = state.recordedIndex();

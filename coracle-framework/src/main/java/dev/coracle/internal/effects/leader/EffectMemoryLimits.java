@@ -65,8 +65,8 @@ public final class EffectMemoryLimits implements AutoCloseable {
         private volatile boolean wasUsed;
 
         /**
-         * The hard limit, at which even commands that are declared to need no additional memory are refused. It is set
-         * when the first such command is admitted over the normal limit, and is 0 otherwise.
+         * The usage at which all commands are refused, even those that the application declares to need no additional
+         * memory. The value is 0 until the first such command is admitted while the usage is over the normal limit.
          */
         private volatile long ceilingBytes;
 
@@ -99,10 +99,12 @@ public final class EffectMemoryLimits implements AutoCloseable {
         }
 
         /**
-         * Returns whether this limit refuses a command. A command that is declared to need no additional memory is
-         * admitted even when the limit has been reached. In case that declaration is wrong, such commands are refused
-         * too once the usage has grown by a further half of the limit. The growth is measured from the first such
-         * command, because the usage may be far above a limit that was lowered.
+         * Returns whether a command must be refused because of this memory limit.
+         *
+         * <p>If the application declares that the command needs no additional memory ({@code needsRoom} is false), the
+         * command is admitted even over the limit. That declaration may be wrong, so a second, hard limit applies to
+         * such commands. The hard limit is the usage when the first such command was admitted, plus half the normal
+         * limit. It is relative to the usage because the usage can be far above a limit that was lowered.
          */
         private boolean keepsOut(boolean needsRoom) {
             if (!isFull()) {
@@ -197,7 +199,10 @@ public final class EffectMemoryLimits implements AutoCloseable {
         received = new Part(RECEIVED, sizes -> deciding == null ? 0 : deciding.receivedBytes(), backlog.charge);
     }
 
-    /** Updates this group's share of the host's memory budget. Called on the applier thread after each change. */
+    /**
+     * Charges this group's current memory usage to the budget that all groups on the host share. Called on the applier
+     * thread whenever the group's events, messages, timers or idempotency keys have changed.
+     */
     public synchronized void account() {
         backlog.account(0);
         timers.account(0);
@@ -205,12 +210,18 @@ public final class EffectMemoryLimits implements AutoCloseable {
         allKeys.set(keys.usedBytes());
     }
 
-    /** Returns whether the idempotency keys are large enough to count against a host's budget. */
+    /**
+     * Returns whether this group's idempotency keys use enough memory to be charged to the budget that all groups on
+     * the host share.
+     */
     boolean chargesKeys() {
         return allKeys.share.isLimited() && keys.usedBytes() >= STEP_BYTES;
     }
 
-    /** Releases the budget of expired idempotency keys, so that other groups can use it. */
+    /**
+     * Stops charging the memory of expired idempotency keys to the host's shared budget, so that other groups can use
+     * that part of the budget.
+     */
     void discountExpiredKeys(long nowMillis) {
         long bytes = state.expiredKeyBytes(nowMillis);
         synchronized (this) {
@@ -219,7 +230,10 @@ public final class EffectMemoryLimits implements AutoCloseable {
         }
     }
 
-    /** Returns the memory limit because of which a command must be refused, or null if the command may be logged. */
+    /**
+     * Returns the category, such as timers, whose memory limit forbids logging a command, or null if the command may be
+     * logged. {@code needsRoom} is false if the command is declared to need no additional memory.
+     */
     @Nullable
     Part full(boolean needsRoom) {
         if (received.isFull()) {

@@ -59,7 +59,7 @@ public record EffectProposer(RaftNodeHolder node, MemberTiming timing, EntryTime
         }
     }
 
-    /** Succeeds when this member has applied all entries that were committed before the call. */
+    /** Completes {@code reply} once this member has applied all entries that were committed before this call. */
     void catchUp(long deadlineNanos, Reply<Long> reply) {
         RaftNode running = node.get();
         if (running == null) {

@@ -55,7 +55,10 @@ public final class EntryTimestampClock {
     private final RequestTimer timer;
     private final long originNanos;
 
-    /** The entries that wait for a clock check. Guarded by this, and removed only on the timer thread. */
+    /**
+     * The log entries that cannot get a timestamp until the local clock has been compared with the other members'
+     * clocks. Guarded by {@code this}. Only the timer thread removes elements.
+     */
     private final Set<Waiting> waiting = new LinkedHashSet<>();
 
     /** True until the last waiting entry has been proposed, so that no new entry overtakes a waiting one. */
@@ -73,12 +76,18 @@ public final class EntryTimestampClock {
         originNanos = timing.nanoTime();
     }
 
-    /** Sets the task that starts a clock check on the timer thread. Called before the node runs. */
+    /**
+     * Sets the task that starts a comparison of the local clock with the other members' clocks. The task runs on the
+     * timer thread. This method must be called before the Raft node starts.
+     */
     public void checkBy(Runnable value) {
         check = value;
     }
 
-    /** Enables clock checks, which only groups with effects or idempotency keys need. */
+    /**
+     * Enables the comparisons of the local clock with the other members' clocks. Only groups that use events, messages,
+     * timers or idempotency keys need these comparisons.
+     */
     public void use() {
         if (!used) {
             used = true;
@@ -133,8 +142,8 @@ public final class EntryTimestampClock {
     }
 
     /**
-     * Returns whether the local clock has been compared with the other members' clocks, and the result is still valid.
-     * If not, starts a new comparison, provided that the group uses them.
+     * Returns whether there is a valid result from comparing the local clock with the other members' clocks. If there
+     * is none and comparisons are enabled, starts a new comparison.
      */
     boolean isChecked() {
         boolean valid = validAt(timing.clock().timeMillis()) != null;
@@ -204,7 +213,10 @@ public final class EntryTimestampClock {
         return calendarMillis - TimeUnit.NANOSECONDS.toMillis(nanos - originNanos);
     }
 
-    /** Stores the result of a clock check, and releases the waiting entries. Called on the timer thread. */
+    /**
+     * Stores the result of comparing the local clock with the other members' clocks, and proposes the log entries that
+     * were waiting for this result. Called on the timer thread.
+     */
     void onChecked(Basis basis, long correctionMillis) {
         checked = new Checked(basis, correctionMillis);
         release();

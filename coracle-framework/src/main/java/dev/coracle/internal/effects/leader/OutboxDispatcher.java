@@ -43,7 +43,12 @@ public final class OutboxDispatcher {
         long batchBytes = BATCH_BYTES;
     }
 
-    /** The reason why the batch that ends with the given effect has failed. */
+    /**
+     * Describes a failed attempt to deliver a batch of events or messages.
+     *
+     * @param last the ID of the last event or message in the batch
+     * @param text the reason for the failure
+     */
     private record Problem(EffectId last, String text) {}
 
     private final EffectState state;
@@ -80,9 +85,10 @@ public final class OutboxDispatcher {
     }
 
     /**
-     * Sends the next batch of each idle outbox, and logs the acknowledgements.
+     * Sends the next batch of events or messages from each outbox that has no batch in flight. Also proposes log
+     * entries that record the deliveries that receivers have confirmed.
      *
-     * @param again requests another call of this method
+     * @param again schedules another call of this method
      */
     void advance(Runnable again) {
         Set<OutboxAddress> pending = new HashSet<>();

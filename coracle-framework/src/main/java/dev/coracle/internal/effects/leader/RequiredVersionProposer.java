@@ -16,9 +16,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the version that the cluster requires into a group's own log, so that applying entries can depend on it
- * deterministically. It logs the application version of a hosted group, and the entries that switch a group to format
- * levels 8 and 9. Thread-safe, except for {@link #advance}.
+ * Copies the cluster's minimum required version into one group's own log. The behavior of {@code apply} can then depend
+ * on that version, because all replicas see the version change at the same log index. Two kinds of entry are proposed:
+ * the required application version of a hosted group, and the switches to format levels 8 and 9. Thread-safe, except
+ * for {@link #advance}.
  */
 public final class RequiredVersionProposer {
     private final EffectState state;
@@ -30,22 +31,24 @@ public final class RequiredVersionProposer {
     private final PrerequisiteEntryGate upToDate;
 
     /**
-     * The highest application version that this group's log may need to record; 0 for a standalone member, whose log
-     * already has the required version.
+     * The application version that this host runs, which is the highest one that this class may have to record in the
+     * group's log. The value is 0 for a standalone member, because its log already records the cluster's required
+     * version.
      */
     private final int ownApplication;
 
     /**
-     * Whether only an operator may raise the cluster's format level. This is the case if a release older than level 8
-     * may have run in the cluster.
+     * Whether the cluster's format level must not be raised automatically, so that only an operator can raise it. True
+     * if a release with a format level below 8 may have run in the cluster.
      */
     private volatile boolean awaitsOperator;
 
     private volatile boolean advancing;
 
     /**
-     * The highest application version that any command has needed. This version can be trusted even if this host has
-     * not yet learned that the cluster requires it, because the command's sender has checked that.
+     * The highest application version that any command so far has needed. A command is sent only after its sender has
+     * checked that the cluster requires the version that the command needs. This version may therefore be logged even
+     * if this host has not yet learned of the requirement.
      */
     private final AtomicInteger neededApplication = new AtomicInteger();
 
@@ -137,8 +140,8 @@ public final class RequiredVersionProposer {
             if (application <= logged.get().application()) {
                 next.run();
             } else {
-                // The version entry was chosen before this command arrived, and is too low for it. Fail the command so
-                // that its sender retries.
+                // The log entry with the required version was proposed before this command arrived, and has a lower
+                // version than the command needs. Fail the command, so that its sender retries.
                 reply.failed(ReplyCallbacks.failure(
                         Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
             }
@@ -169,8 +172,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * Raises the cluster's required version, and retries until the deadline. Retries are needed because an initial
-     * member may respond before it has finished its first start.
+     * Raises the cluster's required version, and then runs {@code next}. A refused attempt is retried until the
+     * deadline, because an initial member that has already responded may not have finished its first start yet.
      */
     private void raise(CompatibilityVersion version, long deadlineNanos, Runnable next) {
         long pauseNanos = proposals.timing().tickNanos();
@@ -193,7 +196,10 @@ public final class RequiredVersionProposer {
         return !advancing && state.isUsed() && (!upToDate.isDone() || (!state.isRecording() && !awaitsOperator));
     }
 
-    /** Makes one attempt to log the required version without waiting for a request. Called on the leader's worker. */
+    /**
+     * Makes one background attempt to record the cluster's required version in the group's log, even though no request
+     * is waiting for that. Called on the leader's {@code EffectProcessingThread}.
+     */
     void advance(Runnable again) {
         if (hasWork()) {
             advancing = true;

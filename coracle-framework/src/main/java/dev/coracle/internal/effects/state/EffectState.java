@@ -33,18 +33,22 @@ public final class EffectState {
 
     private static final int FIRST_VERSION = 1;
 
-    /** The snapshot version that adds the recipients' bindings. It is written only if there are bindings. */
+    /**
+     * The snapshot format version that also records which group each recipient name refers to. It is written only if
+     * there is at least one such record.
+     */
     private static final int WITH_BINDINGS = 2;
 
     /**
-     * The snapshot version that adds the digests and the deletion fence. It is written from
-     * {@link EffectLogEntry.StartRecording} on.
+     * The snapshot format version that also stores the digests (checksums) of the group's effects, and whether the
+     * group refuses input because it is being deleted. It is written once the group has applied a
+     * {@link EffectLogEntry.StartRecording} entry.
      */
     private static final int WITH_DIGESTS = 3;
 
     /**
-     * The snapshot version that is written from {@link EffectLogEntry.StartNormalizing} on. It has the same layout as
-     * version 3.
+     * The snapshot format version that is written once the group has applied a {@link EffectLogEntry.StartNormalizing}
+     * entry. It has the same layout as version 3.
      */
     private static final int NORMALIZING = 4;
 
@@ -94,7 +98,10 @@ public final class EffectState {
     /** The number of timer commands that the state machine has refused since this member started. Not replicated. */
     long refusedTimers;
 
-    /** The ID of the last message received from each sender, by the sender's identity. */
+    /**
+     * The ID of the last message received from each sending group. The key is the number that identifies the sending
+     * group.
+     */
     final NavigableMap<Long, EffectId> received = new TreeMap<>();
 
     long returned;
@@ -105,7 +112,10 @@ public final class EffectState {
      */
     volatile boolean mayHaveAbandoned;
 
-    /** The index of the last applied entry; 0 before effects begin, and directly after a snapshot is restored. */
+    /**
+     * The index of the last applied log entry. It is 0 until the group starts to use events, messages or timers, and is
+     * also 0 directly after a snapshot has been restored.
+     */
     volatile long appliedIndex;
 
     volatile EffectSourceIdentity origin = EffectSourceIdentity.NONE;
@@ -131,8 +141,8 @@ public final class EffectState {
     }
 
     /**
-     * Sets the listener that is called on the applier thread when a {@link #nextDigest} becomes available. Must be
-     * called before the applier runs.
+     * Sets the listener that is called on the applier thread when {@link #nextDigest} has a new log entry to propose.
+     * Must be called before the applier runs.
      */
     public void onUnrecorded(Runnable listener) {
         onUnrecorded = listener;
@@ -149,8 +159,8 @@ public final class EffectState {
     }
 
     /**
-     * Updates the sizes and notifies the listener after a snapshot was restored. Reports no growth, because no single
-     * command added these effects.
+     * Recomputes the memory usage after a snapshot was restored, and calls the {@code onChange} listener. The listener
+     * is told that 0 bytes were added, because the restored data does not come from a single command.
      */
     void replaced() {
         sizes = measure();
@@ -178,12 +188,18 @@ public final class EffectState {
         return normalizing;
     }
 
-    /** Returns the index of the last entry whose effects are covered by a digest in the log. */
+    /**
+     * Returns the log index up to which a digest (checksum) of the emitted events, messages and timers has been
+     * recorded in the log.
+     */
     public long recordedIndex() {
         return digests.recorded();
     }
 
-    /** Returns the next digest entry to log, or null if the log already covers all effects. */
+    /**
+     * Returns a log entry with the digest (checksum) of the events, messages and timers that no logged digest covers
+     * yet, or null if there are none.
+     */
     public synchronized EffectLogEntry.@Nullable Digest nextDigest(int applicationVersion) {
         return digests.next(applicationVersion);
     }
@@ -231,7 +247,10 @@ public final class EffectState {
         return found;
     }
 
-    /** Names a few of the pending effects of the entries after {@code after}, up to {@code last}, for an error message. */
+    /**
+     * Returns a short description of pending events, messages and timers, for an error message. It covers those created
+     * by log entries with an index greater than {@code after} and at most {@code last}.
+     */
     synchronized String describePending(long after, long last) {
         Predicate<PendingEffect> isInRange =
                 item -> after < item.id().index() && item.id().index() <= last;
@@ -257,8 +276,9 @@ public final class EffectState {
     }
 
     /**
-     * Returns the effects of an outbox that follow {@code sent} and are covered by a digest, or null if there are none.
-     * The batch ends with the item that reaches {@code maxBytes}.
+     * Returns the next batch of events or messages to send from an outbox, or null if there is nothing to send. The
+     * batch starts after the ID {@code sent}, and ends as soon as its size reaches {@code maxBytes}. It includes only
+     * items whose digest (checksum) has been recorded in the log.
      */
     public synchronized @Nullable Batch batchAfter(OutboxAddress address, EffectId sent, long maxBytes) {
         OutboxQueue outbox = outboxes.all().get(address);
@@ -316,7 +336,10 @@ public final class EffectState {
         return outboxes.hasPending(recipient);
     }
 
-    /** Returns the number of refused messages that are waiting to be returned to a group or a set of shards. */
+    /**
+     * Returns the number of messages that this group has refused and has yet to return to {@code sender}, which names a
+     * group or a set of shards.
+     */
     public synchronized long countReturns(String sender) {
         return outboxes.countReturns(sender);
     }
@@ -336,8 +359,9 @@ public final class EffectState {
     }
 
     /**
-     * Returns the ID of the last message to a group that is not later than the given ID. The result is never earlier
-     * than the last message that the group has acknowledged, so passing {@link EffectId#NONE} returns that message.
+     * Returns the highest ID that is at most {@code id} among the messages addressed to {@code group}. If {@code group}
+     * has already acknowledged a later message, returns the ID of the last acknowledged message instead. Passing
+     * {@link EffectId#NONE} therefore always returns the last acknowledged ID.
      */
     public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
         OutboxQueue outbox = outboxes.all().get(OutboxAddress.ofGroup(group));

@@ -20,7 +20,7 @@ public record OutboxAddress(Kind kind, String name) implements Comparable<Outbox
             return number < values().length ? values()[number] : null;
         }
 
-        @SuppressWarnings("EnumOrdinal") // The order of the constants is part of the formats.
+        @SuppressWarnings("EnumOrdinal") // The log and snapshots store the ordinal.
         int number() {
             return ordinal();
         }

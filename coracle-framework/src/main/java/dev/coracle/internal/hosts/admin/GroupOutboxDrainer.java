@@ -52,12 +52,16 @@ final class GroupOutboxDrainer {
      */
     private final Set<String> notClosed = new HashSet<>();
 
-    /** Whether a group that refuses new input has delivered part of a backlog, and still has more of it to deliver. */
+    /**
+     * Whether delivery is making progress but is not finished. True if a group that already refuses new input has
+     * delivered some of its pending events or messages, and has more to deliver.
+     */
     private boolean flows;
 
     /**
-     * The topics and message recipients that have accepted a batch from any of the groups, and are therefore known to
-     * work. The set is shared by all shards, because one shard may be waiting while another shard's batch is delivered.
+     * The topics and message recipients that are known to work, because they have accepted a batch from one of the
+     * groups being deleted. One set serves all those groups, because a group may make no progress merely because the
+     * receiver is busy with another group's batch.
      */
     private final Set<Target> working = new HashSet<>();
 
@@ -136,7 +140,8 @@ final class GroupOutboxDrainer {
     private void poll(EffectAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
         int watched = notClosed.size();
-        // Leave time for the response to the last request.
+        // A request sent just before endNanos still needs time for its response, so wait for at least an eighth of the
+        // time until the overall deadline.
         long answerNanos = nowNanos + Math.max(endNanos - nowNanos, (deadlineNanos - nowNanos) / 8);
         leaders.sendAll(groups.stream().map(group -> request(group, step)).toList(), answerNanos, () -> {
             if ((isWaiting(step) || notClosed.size() > watched)
@@ -208,7 +213,10 @@ final class GroupOutboxDrainer {
                                         && !EffectStatusReporter.hasFailed(backlog))));
     }
 
-    /** Returns whether any pending effect can still be delivered without an operator's help. */
+    /**
+     * Returns whether the deletion should keep waiting, because a group has pending events, messages or timers that can
+     * still be processed without an operator's help.
+     */
     private boolean isWaiting(EffectAdminTask.Action step) {
         boolean isClosed = step == EffectAdminTask.Action.CLOSE;
         return statuses.values().stream()
@@ -236,8 +244,8 @@ final class GroupOutboxDrainer {
     }
 
     /**
-     * Records a problem for each group that was restored or recovered during the drain, since its effects are then
-     * unknown.
+     * Records a problem for each group that has been restored or recovered since the deletion began. The pending
+     * events, messages and timers of such a group are unknown.
      */
     void compareWith(CatalogueState state) {
         for (CatalogueGroupRecord group : groups) {

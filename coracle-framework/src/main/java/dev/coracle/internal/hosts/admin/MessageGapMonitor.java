@@ -30,10 +30,13 @@ public final class MessageGapMonitor {
     private final BooleanSupplier hasEffects;
     private final BooleanSupplier leads;
 
-    /** Whether the whole cluster was restored from backups, which may be from different points in time. */
+    /**
+     * Whether the whole cluster was restored from backups. If so, any two groups may have a message gap, because their
+     * backups may have been taken at different times.
+     */
     private final boolean allRestored;
 
-    // Used only on the root group's worker.
+    // The following fields are used only on the root group's worker.
     private @Nullable CatalogueState followed;
     private int searchesLeft;
     private int pause;
@@ -67,10 +70,11 @@ public final class MessageGapMonitor {
     }
 
     /**
-     * Creates a search for message gaps between the groups of the given catalogue state.
+     * Creates a search for message gaps between the groups in the given catalogue state. A gap is a disagreement
+     * between a sender and a recipient about which messages have been delivered.
      *
-     * @param ofAll whether to also check groups that were not restored. A change to the application's code can cause a
-     *     gap between such groups too.
+     * @param ofAll whether to also check groups that were never restored. A change to the application's code can cause
+     *     a gap between such groups too.
      */
     private MessageGapSearch search(CatalogueState state, boolean ofAll) {
         boolean sends = hasEffects.getAsBoolean();

@@ -25,10 +25,13 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds gaps in the messages between groups, by asking every group how many messages it has sent and received. A
- * restored sender cannot find its gaps alone, because it may have forgotten a recipient. The responses are from
- * different moments, so they only yield suspected gaps. Each sender then checks its suspected recipients, and lists the
- * confirmed gaps in its status. An instance is used once, on the root group's worker.
+ * Finds message gaps, which are disagreements between a sending and a receiving group about which messages have been
+ * delivered. An instance is used once, on the root group's worker.
+ *
+ * <p>The search first asks every group which messages it has sent and received. Asking only the senders would not be
+ * enough, because a sender that was restored from a backup may have forgotten a recipient. The groups respond at
+ * different times, so a mismatch between their responses is only a suspected gap. The search then asks each sender to
+ * compare its state with each suspected recipient, and to report the confirmed gaps.
  */
 final class MessageGapSearch {
     private final GroupLeaderTaskSender leaders;
@@ -89,7 +92,8 @@ final class MessageGapSearch {
         positions.forEach((sender, known) -> {
             Set<String> others = new TreeSet<>(known.delivered().keySet());
             if (isRestored(sender) && !others.isEmpty()) {
-                // The sender's status lists the gaps to recipients that no longer exist.
+                // Also request the sender's status, which is where it reports gaps with recipients that no longer
+                // exist.
                 requests.add(request(sender, EffectAdminTask.of(EffectAdminTask.Action.STATUS, "", 0), collect));
             }
             others.addAll(recipients.getOrDefault(known.identity(), Set.of()));

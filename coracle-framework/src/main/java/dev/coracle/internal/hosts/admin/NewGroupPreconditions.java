@@ -25,8 +25,9 @@ final class NewGroupPreconditions {
     }
 
     /**
-     * Checks that a new group matches the catalogue and every host's declarations. A host would stop if a group
-     * contradicted its declaration.
+     * Checks that a new group's type and number of shards agree with any group of the same name that the catalogue
+     * records or that a host declares. The check of the declarations is needed because a host stops if an existing
+     * group contradicts the host's own declaration.
      */
     static void requireAgreement(GroupDeclaration wanted, CatalogueState state, HostPlacementInfoSet answers) {
         String conflict = state.conflict(wanted);

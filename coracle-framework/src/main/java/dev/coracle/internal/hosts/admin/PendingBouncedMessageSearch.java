@@ -23,7 +23,10 @@ final class PendingBouncedMessageSearch {
     private final CatalogueState catalogue;
     private final Set<String> recipients = new TreeSet<>();
 
-    /** The number of unreturned messages, for each recipient that has any. */
+    /**
+     * For each recipient group, the number of messages that it has refused but not yet returned to the sender.
+     * Recipients with no such messages are omitted.
+     */
     final Map<String, Long> pending = new TreeMap<>();
 
     final Set<String> silent = new TreeSet<>();
@@ -34,7 +37,8 @@ final class PendingBouncedMessageSearch {
     }
 
     /**
-     * Asks the senders for their recipients and the recipients for their counts, and then runs {@code next}.
+     * Runs the search, and then runs {@code next}. First asks each sender which groups it has sent messages to. Then
+     * asks each of those groups how many refused messages it has yet to return.
      *
      * @param senders the shards of one set, or a single group
      */
@@ -73,8 +77,8 @@ final class PendingBouncedMessageSearch {
     }
 
     /**
-     * Describes the returned messages that would be lost if the senders were deleted, or returns the empty string if
-     * there are none.
+     * Describes the messages that recipients have refused but not yet returned to their senders. These messages would
+     * be lost if the senders were deleted now. Returns the empty string if there are none.
      */
     String describeLoss() {
         List<String> parts = new ArrayList<>();

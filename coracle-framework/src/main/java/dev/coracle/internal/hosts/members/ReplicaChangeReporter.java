@@ -29,8 +29,9 @@ public final class ReplicaChangeReporter {
     private final World.Worker worker;
     private final MemberTiming timing;
 
-    // The reports that are not yet committed. "keys" is for groups that run on every voting host, and "reports" is for
-    // the other groups. Used only on the worker.
+    // The reports that are not yet committed to the catalogue. "keys" identifies the removed replicas of groups that
+    // run on every voting host. "reports" has the removals and moves of all other groups. Used only on the worker
+    // thread.
     private final Set<Long> keys = new TreeSet<>();
     private final Set<Settle.Report> reports = new LinkedHashSet<>();
     private final Set<Dropped.Stop> drops = new LinkedHashSet<>();
@@ -44,8 +45,9 @@ public final class ReplicaChangeReporter {
     }
 
     /**
-     * Reports to the catalogue the replica removals, and any replica move, that the given plan shows as complete.
-     * Retries until the report is committed. Thread-safe.
+     * Tells the catalogue which membership changes of a group are complete according to {@code plan}. These can be
+     * removals of replicas, and the move of a replica to another host. Retries until the report is committed.
+     * Thread-safe.
      */
     void add(CatalogueGroupRecord row, MembershipChangePlan plan) {
         if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {

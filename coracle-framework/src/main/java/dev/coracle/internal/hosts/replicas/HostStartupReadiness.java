@@ -35,7 +35,7 @@ final class HostStartupReadiness {
      */
     private final Function<String, List<Optional<GroupStatus>>> otherReplicas;
 
-    // By group name. Guarded by this.
+    // The names of the groups whose local replica has caught up. Guarded by this, like "stalls".
     private final Set<String> caughtUp = new HashSet<>();
     private final Map<String, Stall> stalls = new HashMap<>();
 
@@ -55,8 +55,8 @@ final class HostStartupReadiness {
     }
 
     /**
-     * Returns whether a replica has stopped or stalled, so that readiness depends on the other hosts' reports. False in
-     * an ordinary start.
+     * Returns whether this host must ask the other hosts for the status of its groups in order to decide whether it is
+     * ready. That is needed only if a local replica has stopped or stalled during startup.
      */
     boolean needsSurvey() {
         return needsSurvey;
@@ -71,11 +71,12 @@ final class HostStartupReadiness {
     }
 
     /**
-     * Returns why the host is not ready yet, or the empty string if it is ready.
+     * Updates the readiness, and returns why the host is not ready yet, or the empty string if it is ready.
      *
      * @param awaited the replicas that the host should run
-     * @param hosts the voting hosts
-     * @param missing why the host waits for replicas of lost hosts to be replaced, or the empty string
+     * @param hosts the IDs of the voting hosts
+     * @param missing a message if the host must also wait until the replicas of lost hosts have been replaced, and
+     *     otherwise the empty string
      */
     synchronized String update(List<ReplicaStatusSample> awaited, List<Long> hosts, String missing, long nowNanos) {
         List<ReplicaStatusSample> late = new ArrayList<>();
@@ -111,13 +112,13 @@ final class HostStartupReadiness {
     }
 
     /**
-     * Returns whether the host should stop waiting for a replica, because the fault is in the group and not on this
-     * host.
+     * Returns whether this host may become ready although the given replica is not ready. That is allowed if the
+     * replica's problem affects its whole group, and so is not caused by this host.
      */
     private boolean isExempt(ReplicaStatusSample sample, long nowNanos) {
         String name = sample.status().name();
-        // A replica that has caught up is only waiting for its group to remove a former host. That happens once all
-        // current hosts vote, so the delay may be caused by another host.
+        // If the replica has caught up, the only remaining condition is that its group removes a former host from its
+        // voters. The group does that only once all current hosts are voters, so another host may be causing the delay.
         boolean waitsForOthers = sample.isCaughtUp(host);
         long progress = waitsForOthers ? 0 : sample.progress();
         List<Optional<GroupStatus>> others = otherReplicas.apply(name);
@@ -133,9 +134,13 @@ final class HostStartupReadiness {
     }
 
     /**
-     * Returns whether the group works on another host. A group without a leader counts if it may lack only this host's
-     * vote, but not if another replica has stopped too. A command that always throws leaves one replica running,
-     * because that replica never learns that the command is committed.
+     * Returns whether the group works on another host, which suggests that the local replica's problem is caused by
+     * this host.
+     *
+     * <p>A running replica without a leader counts as working only if the local replica is not running and no other
+     * replica has stopped. The group may then lack only this host's vote. If another replica has stopped, the cause may
+     * instead be a command that throws on every host. Such a command leaves the last replica running, because that
+     * replica never learns that the command is committed.
      */
     private static boolean runsElsewhere(List<Optional<GroupStatus>> others, ReplicaStatusSample own) {
         boolean lacksOnlyThisHost = own.status().state() != GroupStatus.State.RUNNING

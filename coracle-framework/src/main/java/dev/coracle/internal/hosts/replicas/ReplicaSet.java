@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Holds a {@link ReplicaSlot} for each group that this host declares or that the catalogue records. Thread-safe. */
+/**
+ * The replicas of one host. There is one {@link ReplicaSlot}, the object that manages a replica, for each group that
+ * this host declares or that the cluster's catalogue of groups lists. Thread-safe.
+ */
 public final class ReplicaSet {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
@@ -53,15 +56,15 @@ public final class ReplicaSet {
      */
     private final NavigableMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
 
-    /** The replica managers by group name, excluding the groups that run only on other hosts. */
+    /** The subset of {@code slots} that omits the groups that run only on other hosts. */
     private final NavigableMap<String, ReplicaSlot> own = new ConcurrentSkipListMap<>();
 
     /** The replica managers of deleted groups whose files have not been deleted yet, by group ID. */
     private final Map<Long, ReplicaSlot> ending = new ConcurrentSkipListMap<>();
 
     /**
-     * The IDs of the deleted groups whose stop this host has reported or is about to report. Used only on the root
-     * group's worker.
+     * The IDs of the deleted groups for which this host has told the catalogue, or is about to tell it, that the local
+     * replica has stopped. Used only on the root group's worker.
      */
     private final Set<Long> reported = new HashSet<>();
 
@@ -140,8 +143,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Removes a deleted group from this set and stops its replica. The future completes when the replica is down, with
-     * the voters that it last knew.
+     * Removes a deleted group from this set and stops its replica. When the replica has stopped, the returned future
+     * completes with the IDs of the voters in the replica's last known configuration.
      */
     private CompletableFuture<List<Long>> end(CatalogueGroupRecord deleted) {
         ReplicaSlot slot = Objects.requireNonNull(slots.remove(deleted.name()));
@@ -184,8 +187,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns this host's route to a group's leader, or null if the host has not processed the group's row yet, or the
-     * group is deleted.
+     * Returns the router through which this host sends requests to a group's leader. Returns null if the group has been
+     * deleted, or if this host has not yet processed the group's catalogue record.
      */
     public @Nullable LeaderRequestRouter routeTo(CatalogueGroupRecord group) {
         ReplicaSlot slot = slots.get(group.name());
@@ -231,8 +234,9 @@ public final class ReplicaSet {
 
     /**
      * Returns whether any group in the cluster may have effects (outgoing events, messages or timers). The local
-     * replicas may lag, so this method also checks the group types. For a type that this host lacks, it assumes effects
-     * if the cluster's format level supports them.
+     * replicas may lag behind, so the result is also true if one of this host's group types can produce effects. A
+     * group whose type this host does not know is assumed to have effects, provided that the cluster's format level
+     * supports effects.
      */
     public boolean hasEffects() {
         return types.hasEffects()
@@ -244,8 +248,9 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns whether the set of groups may change at run time. That is assumed if groups have already been created,
-     * deleted, restored or moved at run time, or if this host has registered a type for creating groups.
+     * Returns whether groups may be created or deleted while the cluster runs. The result is true if this host has
+     * registered a type for creating groups. It is also true if a group has ever been created, deleted, restored or
+     * moved at run time.
      */
     public boolean areChanging() {
         return factory.requires(CompatibilityVersion.PLACEMENT)
@@ -258,8 +263,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns the source from which a consistent backup reads a group. Returns null if the local replica is not
-     * running, or is a follower that is being moved.
+     * Returns the object through which a backup of all groups reads this host's replica of one group. Returns null if
+     * that replica is not running, or if it is a follower that is being moved between hosts.
      */
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
         ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
@@ -273,26 +278,29 @@ public final class ReplicaSet {
                 : engine.cutSource(files.keep(replica.key()));
     }
 
-    /** Creates the components of this host's client for a group. */
+    /** Creates the components that this host needs to send requests to a group as a client. */
     public HostLocalGroupClient newClient(ReplicaSlot slot, GroupTypeSettings<?, ?, ?> type) {
         return factory.newClient(slot, type.template(), root);
     }
 
-    /** Returns a future that completes when all replicas placed so far have restored their snapshots or stopped. */
+    /**
+     * Returns a future that completes when each replica that is currently assigned to this host has either restored its
+     * snapshot or stopped.
+     */
     public CompletableFuture<?> restored() {
         return forAll(slot -> slot.after(StartedReplica::restored));
     }
 
     /**
-     * Returns a future that completes when all replicas placed so far are voters or have stopped. It does not wait for
-     * moves.
+     * Returns a future that completes when each replica that is currently assigned to this host has either become a
+     * voter or stopped. Replicas that are being moved between hosts are not awaited.
      */
     public CompletableFuture<?> promoted() {
         return forAll(slot -> slot.after(
                 replica -> slot.isPlaced() ? replica.promoted() : CompletableFuture.completedFuture(VoidResult.DONE)));
     }
 
-    /** Hands over the leadership of all groups concurrently. */
+    /** Transfers the leadership of every group that this host leads to another host. The transfers run concurrently. */
     public CompletableFuture<?> handOver() {
         return forAll(slot -> {
             GroupEngine<?, ?, ?> running = slot.running();

@@ -44,7 +44,10 @@ import org.slf4j.LoggerFactory;
 public final class SharedReplicaFiles {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** An upper bound on the log's overhead for a few entries and their hard state. */
+    /**
+     * The extra log space to reserve when writing a few entries. It is an upper bound on the space that their record
+     * headers and the hard state take.
+     */
     public static final int SLACK_BYTES = 4 << 10;
 
     private final Disk disk;
@@ -52,7 +55,10 @@ public final class SharedReplicaFiles {
     private final HostStorage storage;
     private final Map<String, CodecSchemaFile> shapes;
 
-    /** Completes when no hung state machine can write to the directory any more. Guarded by {@code this}. */
+    /**
+     * Completes when the data directory may be unlocked, because no hung state machine can write to it any more.
+     * Guarded by {@code this}.
+     */
     private CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
     /**
@@ -101,15 +107,16 @@ public final class SharedReplicaFiles {
     }
 
     /**
-     * Prepares the log of the surviving replica from which a group is recovered. It commits all entries, and appends
-     * entries that make this replica the only member. The method may run again after a crash has interrupted it at any
-     * point.
+     * Prepares the log of the surviving replica from which a group that lost its majority is recovered. Appends entries
+     * that make this replica the only member, and marks all entries as committed. This method is safe to run again if a
+     * crash interrupts it.
      */
     private void recover(CatalogueReplicaRecord replica, RestoreSourceReplica seed) throws StorageException {
         try (LogStore log = storage.openLog(replica.key())) {
             LogStore.Recovered found = log.recover(0);
             if (found.hardState().term() > seed.term()) {
-                // Nothing to do: the replica has campaigned since the recovery, so the recovery is durable.
+                // The log was already prepared during an earlier start. The term can be higher than the recovery's term
+                // only if the replica has started an election after that.
                 return;
             }
             agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
@@ -145,7 +152,8 @@ public final class SharedReplicaFiles {
     /** Verifies a replica's log and snapshot, which may take minutes, and returns a description of any damage. */
     public Optional<String> findDamage(long key) {
         CheckpointDirectories checkpoints = new CheckpointDirectories(disk, storage.snapshotsForReading(key));
-        // Close the checkpoint directories before reading them, because a closed instance deletes no files.
+        // Close this object before using it. A closed CheckpointDirectories can still be read but never deletes files,
+        // and this check must not change anything on disk.
         checkpoints.close();
         try {
             SnapshotMetadata snapshot = storage.verify(key);
@@ -200,7 +208,10 @@ public final class SharedReplicaFiles {
         }
     }
 
-    /** Delays any {@link #drop} of a replica until the returned action is run. */
+    /**
+     * Protects a replica's files from deletion until the returned action is run. A call of {@link #drop} in the
+     * meantime takes effect only then.
+     */
     Runnable keep(long key) {
         synchronized (kept) {
             kept.add(key);
@@ -217,7 +228,10 @@ public final class SharedReplicaFiles {
         };
     }
 
-    /** Deletes the files of a stopped replica, or defers that while a backup reads them. */
+    /**
+     * Deletes the files of a stopped replica. If a backup is reading the files, the deletion is postponed until the
+     * backup has finished with them.
+     */
     public void drop(long key) {
         synchronized (kept) {
             if (kept.contains(key)) {

@@ -6,11 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One start of a replica, which may have stopped since.
+ * The components that were created when a replica was started. The replica may have stopped in the meantime.
  *
- * @param engine null if the start failed before the replica was assembled
- * @param restored completes when the newest snapshot is restored, or the replica is down
- * @param promoted completes when the replica votes, or is down
+ * @param engine the replica's running components, or null if the start failed before they were created
+ * @param restored completes when the replica has restored its newest snapshot or has stopped
+ * @param promoted completes when the replica has become a voter or has stopped
  */
 record StartedReplica(
         MemberLifecycle lifecycle,

@@ -14,10 +14,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Chooses the hosts of declared groups whose type has a replica count. A majority of the hosts must have the type and
- * free capacity.
+ * Chooses the hosts on which to create a declared group, if the group's type sets a fixed number of replicas. The group
+ * is created only if a majority of the hosts know its type and have free capacity.
  *
- * @param replicas the replica counts, by type name
+ * @param replicas the number of replicas of each group type, by type name
  */
 record AssignedGroupCreationPlanner(HostPlacementInfoCollector survey, Map<String, Integer> replicas)
         implements GroupCreationPlanner {
@@ -29,8 +29,9 @@ record AssignedGroupCreationPlanner(HostPlacementInfoCollector survey, Map<Strin
     private Draft draft(CatalogueState state, CatalogueCommand.Declare missing, HostPlacementInfoSet answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
-            // Wait until all hosts respond. The first group with a replica count raises the cluster's format level,
-            // which every host must support.
+            // Wait until all hosts respond. Creating the cluster's first group with a fixed number of replicas raises
+            // the cluster's required format level. That is allowed only if every host is known to support the new
+            // level.
             return new Draft(
                     null,
                     Map.of(),

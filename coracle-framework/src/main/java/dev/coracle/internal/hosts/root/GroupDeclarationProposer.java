@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 final class GroupDeclarationProposer {
     /**
      * The maximum backoff between checks of which group types the other hosts have, in election timeouts. A long
-     * backoff delays nothing, because the last host needed for a majority proposes the declaration itself when it
-     * starts.
+     * backoff does not delay the creation of a group. Each host proposes its declarations when it starts, so the host
+     * that completes a majority with the group's type triggers the creation itself.
      */
     private static final int MAX_PAUSE = 8;
 
@@ -35,7 +35,10 @@ final class GroupDeclarationProposer {
     private final MemberTiming timing;
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
 
-    /** Completes when all missing groups are waiting for more hosts, or for other hosts to get their types. */
+    /**
+     * Completes when none of the declared but missing groups can be created for now. Each of them needs either more
+     * hosts in the cluster, or more hosts that know its group type.
+     */
     private final CompletableFuture<VoidResult> blocked = new CompletableFuture<>();
 
     private CatalogueState state = CatalogueState.EMPTY;

@@ -29,14 +29,18 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
- * Collects the placement profiles of all hosts. It does not wait for a host that has recently failed to respond. Used
- * only on the root group's worker, except for {@link #answer}.
+ * Asks all hosts for the information that is needed to place replicas, their {@code HostPlacementInfo}. It does not
+ * wait for a host that has recently failed to respond. Used only on the root group's worker, except for
+ * {@link #answer}.
  */
 public final class HostPlacementInfoCollector {
     private final long ownId;
     private final Supplier<HostPlacementInfo> own;
 
-    /** Takes snapshots that refine this host's size estimates. Its argument is the deadline. */
+    /**
+     * Makes this host's replicas take snapshots, which gives more exact estimates of their sizes. The argument is a
+     * deadline in nanoseconds.
+     */
     private final LongConsumer refineSizes;
 
     private final ReplicaMoveMonitor watch;
@@ -56,8 +60,8 @@ public final class HostPlacementInfoCollector {
     private final Set<Long> older = new HashSet<>();
 
     /**
-     * The known zones, by host ID. Requests and responses carry them, so that every host knows the zone of an
-     * unreachable one.
+     * The availability zone of each host, by host ID, as far as it is known. The hosts exchange this map in their
+     * requests and responses, so that a host can learn the zone of another host that it cannot reach.
      */
     private final Map<Long, String> zones = new ConcurrentHashMap<>();
 
@@ -84,11 +88,12 @@ public final class HostPlacementInfoCollector {
     }
 
     /**
-     * Returns this host's placement profile in response to another host's request. The request is empty if it comes
-     * from release 4d560711.
+     * Handles another host's request for this host's {@code HostPlacementInfo}. Hosts of release 4d560711 send an empty
+     * request.
      */
     public HostPlacementInfo answer(ByteReader request) throws MalformedException {
-        // Ignore this flag, with which release 9e2ff4b3 requests a garbage collection.
+        // Skip the "exact" flag. Release 9e2ff4b3 sets it to request a garbage collection, which this release does not
+        // perform.
         var unused = request.hasMore() && request.bool("exact");
         zones.putAll(HostPlacementInfo.readZones(request));
         zones.keySet().retainAll(membership.get().table().members().keySet());
@@ -102,7 +107,10 @@ public final class HostPlacementInfoCollector {
         return own.get().with(Map.copyOf(zones), watch.failures());
     }
 
-    /** Collects the profiles of all hosts, and passes them to {@code next} on the worker. */
+    /**
+     * Collects the {@code HostPlacementInfo} of all hosts, and passes the result to {@code next} on the root group's
+     * worker.
+     */
     void ask(Consumer<HostPlacementInfoSet> next) {
         ask(false, next);
     }

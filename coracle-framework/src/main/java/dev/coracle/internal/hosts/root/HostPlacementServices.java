@@ -31,8 +31,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the components that keep one host's groups in line with the catalogue, and notifies them of its changes.
- * Thread-safe.
+ * Creates the components that make one host's replicas match the catalogue, which is the cluster's replicated list of
+ * groups. Notifies those components whenever the catalogue changes. Thread-safe.
  */
 public final class HostPlacementServices {
     private final GroupCatalogue catalogue;
@@ -61,12 +61,13 @@ public final class HostPlacementServices {
     private @Nullable CatalogueState state;
 
     /**
-     * Assembles the placement components of a host.
+     * Creates the components that manage the placement of replicas on one host.
      *
      * @param resources the root group's resources
-     * @param replicas the replica counts of those of this host's types that have one, by type name
-     * @param usesZones whether this host has a zone or a leader zone
-     * @param profile supplies this host's profile
+     * @param replicas the number of replicas by group type name, for the types that set a fixed number
+     * @param usesZones whether this host is configured with its own availability zone, or with a preferred zone for
+     *     leaders
+     * @param profile supplies the information that this host reports for placing replicas
      */
     public HostPlacementServices(
             GroupCatalogue catalogue,
@@ -126,10 +127,11 @@ public final class HostPlacementServices {
     }
 
     /**
-     * Starts to process catalogue changes. Called once, when the root group's node is running.
+     * Starts to process changes of the catalogue. Called once, when the root group's node is running.
      *
-     * @param host starts and drops replicas, on the root group's worker; it must act only on the states passed to it
-     *     (see {@link CatalogueUpdatePublisher})
+     * @param host receives each new catalogue state on the root group's worker, and starts and drops replicas
+     *     accordingly. It must use only the state that it receives, and must not read the catalogue itself (see
+     *     {@link CatalogueUpdatePublisher})
      */
     public void start(Consumer<CatalogueState> host) {
         new CatalogueUpdatePublisher(catalogue, resources.worker, current -> {
@@ -191,8 +193,9 @@ public final class HostPlacementServices {
     }
 
     /**
-     * Removes a host that a joining host has replaced, once it has no replicas left. The leader does this because a
-     * joining host of release a5da3a54 would not do it itself.
+     * Removes the host {@code replaced} from the cluster once it has no replicas left. {@code joiner} is the new host
+     * that replaces it. This method runs on the leader, because a new host of release a5da3a54 does not request the
+     * removal itself.
      */
     void removeWhenReleased(long joiner, long replaced) {
         resources.worker.execute(succession(joiner, replaced)::watch);
@@ -216,8 +219,8 @@ public final class HostPlacementServices {
     }
 
     /**
-     * Returns warnings about declared groups that do not exist yet and blocked joins. On the root group's leader, they
-     * also cover placement obstacles.
+     * Returns warnings about declared groups that do not exist yet, and about hosts that are prevented from joining. If
+     * this host leads the root group, the list also has warnings about replicas that cannot be placed.
      */
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>(declarers.warnings());
@@ -227,8 +230,8 @@ public final class HostPlacementServices {
                 warnings.addAll(mover.warnings());
             }
             for (long learner : hosts.get().configuration().learners()) {
-                // Skip groups that run on only some hosts. The move coordinator reports those, because it knows whether
-                // their replicas are merely being moved.
+                // Warn only about groups that run on every host. ReplicaMoveCoordinator warns about the other groups,
+                // because it can tell a stuck replica from one that is being moved.
                 List<CatalogueGroupRecord> groups = catalogue.state().groupsOn(learner).stream()
                         .filter(row -> row.assignment() == null)
                         .toList();
@@ -250,7 +253,7 @@ public final class HostPlacementServices {
         return table.members().size() == 1 && table.removed().isEmpty() && !isRestored;
     }
 
-    /** Returns the membership rules for a hosted group's leader. */
+    /** Returns the policy that a hosted group's leader applies to changes of the group's membership. */
     public LeaderMembershipPolicy rules(CatalogueGroupRecord row) {
         return new HostedMembershipPolicy(catalogue, row.name(), row.clusterId());
     }
@@ -270,7 +273,8 @@ public final class HostPlacementServices {
                 groupResources.timing);
         protocols.add(protocol);
         var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
-        // Update it now, because the row may have changed since the host decided to start the replica.
+        // Pass the group's current catalogue record to the new protocol. The record may have changed since the host
+        // decided to start the replica.
         resources.worker.execute(() -> update(protocol));
         return protocol;
     }

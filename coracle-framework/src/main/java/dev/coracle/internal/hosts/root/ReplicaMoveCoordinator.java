@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the planner and proposes its steps while this host leads the root group, and reports the placement status. A new
- * leader needs only the catalogue to continue. Used only on the root group's worker, except for the public methods.
+ * Moves replicas between hosts, and reports the placement status. While this host leads the root group, this class runs
+ * the {@code PlacementPlanner} and proposes the planned changes to the catalogue. A new leader can continue from the
+ * catalogue alone. Used only on the root group's worker, except for the public methods.
  */
 public final class ReplicaMoveCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -59,13 +60,19 @@ public final class ReplicaMoveCoordinator {
 
     private final ReplicaMoveMonitor watch;
 
-    /** Whether this host has a zone, or a type with a replica count. */
+    /**
+     * Whether this host's settings call for placement planning. True if they use availability zones, or if a group type
+     * has a fixed number of replicas.
+     */
     private final boolean isConfigured;
 
-    /** Whether the next round asks the hosts to refine the estimated sizes of their replicas. */
+    /**
+     * Whether the last placement plan found too little heap on the hosts. If so, the next planning round asks the hosts
+     * for more exact estimates of their replicas' sizes.
+     */
     private boolean lacksHeap;
 
-    /** The time at which this host learned that moves are paused. */
+    /** The time at which this host learned that automatic replica moves had been paused. */
     private long pausedNanos;
 
     private boolean started;
@@ -104,11 +111,11 @@ public final class ReplicaMoveCoordinator {
     }
 
     /**
-     * Handles a new catalogue state. Periodic planning starts only once the cluster needs it, because it uses replica
-     * counts or zones, or has deleted groups.
+     * Handles a new catalogue state. Starts the periodic planning of replica moves as soon as the cluster needs it. The
+     * cluster needs it if it uses availability zones or fixed numbers of replicas, or if it has deleted a group.
      *
-     * @param last the previous state, or null for the first one
-     * @param isUrgent whether to plan immediately. This is false if groups were only created or deleted.
+     * @param last the previous state, or null if {@code state} is the first one
+     * @param isUrgent whether to plan immediately; false if the only changes are created or deleted groups
      */
     void onState(@Nullable CatalogueState last, CatalogueState state, boolean isUrgent) {
         CatalogueState before = Objects.requireNonNullElse(last, CatalogueState.EMPTY);
@@ -151,7 +158,8 @@ public final class ReplicaMoveCoordinator {
             CatalogueState state = catalogue.get();
             begin(overview(state, answers, watch.judge(state, answers)));
         } catch (RuntimeException e) {
-            // Do not stop this host for a bug in the planner, since each later leader of the root group would stop too.
+            // Report an exception from the planner as a warning, instead of letting it stop this host. The next leader
+            // of the root group would hit the same bug and stop too, and so on.
             List<String> failure = List.of("no replicas move, since the planning has failed with " + e);
             if (!failure.equals(warnings)) {
                 LOG.error("the planning of moves has failed", e);
@@ -195,7 +203,10 @@ public final class ReplicaMoveCoordinator {
         return all;
     }
 
-    /** Returns stop reports for the replicas of deleted groups on removed hosts, which will never report themselves. */
+    /**
+     * Creates "replica has stopped" reports on behalf of hosts that have been removed from the cluster. The deletion of
+     * a group waits for such a report from each of the group's hosts, and a removed host would never send one.
+     */
     private List<Dropped.Stop> orphans(CatalogueState state) {
         Set<Long> members = hosts.get().table().members().keySet();
         return state.deletions().pending().values().stream()
@@ -206,7 +217,10 @@ public final class ReplicaMoveCoordinator {
                 .toList();
     }
 
-    /** Logs the steps that the catalogue accepted, which may be only some of them, and ends the round. Thread-safe. */
+    /**
+     * Ends a planning round. Writes a log message for each planned placement change that the catalogue accepted; the
+     * catalogue may have rejected others. Thread-safe.
+     */
     private void endRound(PlacementStatusBuilder overview, boolean tookAll) {
         worker.execute(() -> {
             for (Rearrange.Step step : overview.plan().due()) {

@@ -22,20 +22,21 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the progress of replica moves, decides which have failed, and remembers the failures. Thread-safe. */
 final class ReplicaMoveMonitor {
     /**
-     * How long a move may be blocked or make no progress, in election timeouts. This is longer than a restart takes.
+     * How long a replica move may be blocked or make no progress before it fails, in election timeouts. The limit is
+     * long enough for a host to restart.
      */
     private static final int PATIENCE_TIMEOUTS = 20;
 
     /**
-     * The additional time for which a move may show no progress, per byte of the replica's size. It corresponds to 10
-     * MB/s. The allowance is needed because no data arrives while the leader takes a snapshot or the target verifies
-     * it.
+     * The extra time for which a replica move may make no progress, per byte of the replica's size. The value allows
+     * one second per 10 MB. Large replicas need the extra time because no data is transferred while the leader writes
+     * its snapshot, or while the target host verifies that snapshot.
      */
     private static final int QUIET_NANOS_PER_BYTE = 100;
 
     /**
-     * The backoff before a failed move is retried, in election timeouts. It grows by this amount with each further
-     * failed move of the group, up to {@link #MAX_BARRED_TIMEOUTS}.
+     * The backoff before a failed replica move is retried, in election timeouts. The backoff is multiplied by the
+     * number of the group's consecutive failed moves, and is at most {@link #MAX_BARRED_TIMEOUTS}.
      */
     private static final int BARRED_TIMEOUTS = 40;
 
@@ -84,7 +85,10 @@ final class ReplicaMoveMonitor {
         this.electionNanos = electionNanos;
     }
 
-    /** Starts or ends the tracking of a group's move. Called on every host for each changed catalogue row. */
+    /**
+     * Starts or stops monitoring a group's replica move when the group's catalogue record changes from {@code old} to
+     * {@code row}. Called on every host.
+     */
     synchronized void onChange(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row) {
         long nowNanos = nanoTime.getAsLong();
         if (old != null && (row == null || row.id() != old.id())) {
@@ -109,8 +113,9 @@ final class ReplicaMoveMonitor {
     }
 
     /**
-     * Resets the timeouts of all moves. Called while this host is not the leader, and so does not observe their
-     * progress.
+     * Restarts the timeouts of all replica moves. Called while this host does not lead the root group. Only the leader
+     * observes the progress of moves, so without the restart they would all seem stalled when this host becomes the
+     * leader.
      */
     synchronized void renewPatience() {
         for (Move move : moves.values()) {
@@ -120,7 +125,10 @@ final class ReplicaMoveMonitor {
         }
     }
 
-    /** Returns the moves to undo, as failure reasons by group ID. Called in each planning round of the leader. */
+    /**
+     * Returns the replica moves that have failed and must be reverted, as a map from group ID to the reason for the
+     * failure. The root group's leader calls this method each time it plans moves.
+     */
     synchronized Map<Long, String> judge(CatalogueState state, HostPlacementInfoSet answers) {
         Map<CatalogueGroupRecord, Move> moving = new LinkedHashMap<>();
         Set<Long> busyHosts = new HashSet<>();
@@ -144,8 +152,8 @@ final class ReplicaMoveMonitor {
                     !state.paused() || answers.missesCopy(row, state.hosts()) || (arrival != null && arrival.givenUp());
             if (move.failure == null && failure != null && mayUndo) {
                 move.failure = failure;
-                // Block further moves to the target only if it is reachable. The planner skips an unreachable host
-                // anyway, and may use it as soon as it is back.
+                // If the target host is reachable, bar moves of this group to it for a while. An unreachable host needs
+                // no bar: the planner skips it anyway, and should be able to use it as soon as it is back.
                 if (answers.answers(row.target())) {
                     remember(row, failure, BARRED_TIMEOUTS * (1L + failuresOf(row)));
                 }
@@ -169,7 +177,8 @@ final class ReplicaMoveMonitor {
             return trouble;
         }
         long leader = answers.leaderOf(row);
-        // Do not count this as a stall: a transfer that has not begun may be queued behind another on the same hosts.
+        // Do not count this time as a stall. In particular, a snapshot transfer that has not begun may just be waiting
+        // for another transfer from the same leader or to the same target.
         if (arrival == null
                 || leader == 0
                 || (arrival.bytes() == 0
@@ -181,7 +190,8 @@ final class ReplicaMoveMonitor {
         if (arrival.failure().isEmpty()) {
             patienceNanos += answers.sizeOf(row).bytes() * QUIET_NANOS_PER_BYTE;
         }
-        // Double the timeout for each earlier failure, so that a move that is merely slow eventually succeeds.
+        // The timeout doubles with each earlier failed move of this group, so that a slow but working move eventually
+        // gets enough time.
         long quietNanos = nowNanos - move.advancedNanos;
         return quietNanos >> Math.min(failuresOf(row), MAX_DOUBLINGS) < patienceNanos
                 ? null

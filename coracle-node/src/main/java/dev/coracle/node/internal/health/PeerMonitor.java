@@ -29,7 +29,10 @@ public final class PeerMonitor {
          */
         long awaitedIndex;
 
-        /** The number of ticks that this leader has waited for the peer's log to reach {@code awaitedIndex}. */
+        /**
+         * The number of ticks that this leader has been waiting for the peer to store the entries up to
+         * {@code awaitedIndex}.
+         */
         long awaitedTicks;
 
         /**

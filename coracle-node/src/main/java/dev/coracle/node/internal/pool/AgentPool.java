@@ -246,7 +246,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
          */
         private volatile @Nullable Thread runner;
 
-        // Written only under the pool's lock.
+        // The following fields are written only while holding the pool's lock.
         private boolean resting;
         private boolean removed;
         private boolean awaited;
@@ -257,7 +257,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         @Nullable
         Handle next;
 
-        // The outcome of the agent's latest run. Accessed only by the thread that runs the agent.
+        // The following fields describe the agent's latest run. Only the thread that runs the agent accesses them.
         long turnEndNanos;
         long turnNanos;
         private long restNanos;
@@ -279,8 +279,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
          * caller must ensure that the ready queue is processed.
          */
         void wake(boolean dispatch) {
-            // The agents' queues use only release writes. Without a full fence, the read below could be reordered
-            // before the caller's write, and the wake-up could be lost.
+            // The caller has just added work to the agent's queue, using only a release write. Without a full fence,
+            // the read of "signalled" below could be reordered before that write, and the wake-up could be lost.
             VarHandle.fullFence();
             if (!signalled) {
                 long now = clock.nanoTime();

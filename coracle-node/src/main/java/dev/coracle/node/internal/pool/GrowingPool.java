@@ -38,14 +38,15 @@ public final class GrowingPool extends AgentPool {
     private static final long BATCH_NANOS = 250_000;
 
     /**
-     * A worker thread counts as stuck in a long run once this many periodic checks have found it running the same
-     * agent. Checks are counted instead of time, so that a pause of the whole process does not make a run look long.
+     * The number of periodic checks that must find a worker thread in the same run of an agent before the thread counts
+     * as stuck. The pool counts checks instead of measuring time, so that a pause of the whole process does not make
+     * threads look stuck.
      */
     private static final int LONG_LOOKS = 4;
 
     /**
-     * A worker thread that has been running the same agent for this many periodic checks (two seconds) is treated as
-     * blocked, even if it is using the CPU.
+     * The number of periodic checks after which a worker thread that is still in the same run of an agent counts as
+     * hung. This corresponds to two seconds. A hung thread is treated as blocked, even if it is using the CPU.
      */
     private static final int HUNG_LOOKS = 400;
 
@@ -56,8 +57,9 @@ public final class GrowingPool extends AgentPool {
     private static final int RECENT_LOOKS = 0xff;
 
     /**
-     * The maximum number of threads in long CPU-bound runs for which the pool starts additional threads. The limit is
-     * low because long runs may simply mean that the CPU is overloaded, which more threads would not fix.
+     * Limits the growth of the pool while its threads are busy with long computations. If more than this many threads
+     * are computing, the pool starts no extra thread on their account. The limit is low because slow computations may
+     * just mean that the CPU is overloaded, which more threads would not fix.
      */
     private static final int MAX_COMPUTING = 8;
 
@@ -105,8 +107,8 @@ public final class GrowingPool extends AgentPool {
     private boolean closed;
 
     private final Burst.Flush wakeWorkers = new Burst.Flush() {
-        // This runs early only if the thread that queued the agents has blocked. The agents may be what it is waiting
-        // for, so wake a worker thread for each of them.
+        // flush() is called only if the thread that queued the agents blocks before its Burst ends. That thread may be
+        // waiting for one of those agents, so wake a worker thread for each of them.
         @Override
         public void flush() {
             synchronized (lock) {
@@ -218,8 +220,9 @@ public final class GrowingPool extends AgentPool {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        // At its base size, the pool checks for blocked threads only after an agent has waited for a full interval. A
-        // pool that has already grown checks at every interval, or it would stop growing before it has enough threads.
+        // Decide when to check for blocked threads next. With exactly baseThreads threads, wait until the agent has
+        // been queued for LOOK_NANOS. With more threads, check every LOOK_NANOS, however recently the agent was queued.
+        // Otherwise the pool would stop growing before it has enough threads.
         boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
         return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }
@@ -287,7 +290,8 @@ public final class GrowingPool extends AgentPool {
             Worker worker = workers.get(i);
             if (worker.taken != null && worker.looks < HUNG_LOOKS) {
                 worker.looks++;
-                // Skip further checks of a thread that has already been found blocked during this long run.
+                // If this thread is already known to be blocked in a long run of its agent, mark it as examined, so
+                // that its state is not sampled again.
                 worker.examined = worker.looks > LONG_LOOKS && worker.isWaiting();
             }
         }
@@ -410,12 +414,13 @@ public final class GrowingPool extends AgentPool {
         private final Thread thread;
         private final Runnable runBatch = this::runBatch;
 
-        // Whether this worker is in the idle list, and whether it has been woken or started but has not checked the
-        // ready queue yet.
+        // isIdle: this worker is in the list of idle workers. isArriving: this worker has been woken or started, but
+        // has not checked the ready queue yet.
         private boolean isIdle;
         private boolean isArriving = true;
 
-        // The agent that this worker is running, and the time at which the worker last checked the ready queue.
+        // taken: the agent that this worker is running, or null. takenNanos: when this worker last checked the ready
+        // queue.
         private @Nullable Handle taken;
         private long takenNanos;
 
@@ -446,7 +451,10 @@ public final class GrowingPool extends AgentPool {
             thread = threads.newThread(() -> repeat(step));
         }
 
-        /** Samples whether the worker is blocked, and adds the result to the history. Called without the lock. */
+        /**
+         * Checks whether this worker's thread is blocked right now, and records the result as the newest bit of
+         * {@code history}. Called without holding the pool's lock.
+         */
         void examine() {
             boolean waits = false;
             try {

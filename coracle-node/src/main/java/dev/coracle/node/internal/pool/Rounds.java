@@ -30,8 +30,8 @@ public final class Rounds extends AgentPool implements Agent {
     static final long PACE_NANOS = 1_500_000;
 
     /**
-     * The interval between rounds for each worker that ran in the previous round. A round with very many workers is
-     * thus followed by a longer pause, up to {@link #MAX_PACE_NANOS}.
+     * The amount that each agent in a round adds to the minimum interval before the next round. A round with very many
+     * agents is therefore followed by a longer pause, up to {@link #MAX_PACE_NANOS}.
      */
     private static final long AGENT_PACE_NANOS = 100_000;
 
@@ -44,8 +44,8 @@ public final class Rounds extends AgentPool implements Agent {
     private static final int OVERLOAD_DIVISOR = 12;
 
     /**
-     * The overload threshold: the process counts as overloaded when the load measure {@link #loadUntilNanos} is this
-     * far ahead of the clock. The threshold is high enough that ticking idle Raft groups does not reach it.
+     * The process counts as overloaded when {@link #loadUntilNanos} is this far ahead of the current time. The value is
+     * high enough that the periodic ticks of idle Raft groups alone do not count as overload.
      */
     private static final long OVERLOAD_NANOS = 50_000_000;
 
@@ -57,16 +57,16 @@ public final class Rounds extends AgentPool implements Agent {
     private volatile Runnable wakeUp = () -> {};
 
     /**
-     * Until this time, only the dedicated thread runs rounds, and other threads merely wake it. It is set when the
-     * process is busy. Running rounds would then keep other threads from their own work, and would cause many small
-     * flushes.
+     * The time until which only the dedicated thread may run rounds. Normally a thread that queues work may run a round
+     * itself. When the process is busy, that would keep such threads from their own work and cause many small flushes,
+     * so this time is set and they only wake the dedicated thread.
      */
     private volatile long busyUntilNanos;
 
     /**
-     * Whether the next round is postponed until {@link #resumeNanos}. While it is, waking a worker does not wake the
-     * thread that runs the rounds, because that thread wakes up at that time anyway. Both fields are guarded by the
-     * lock.
+     * Whether the next round is postponed until {@link #resumeNanos}. During the pause, an agent that becomes ready
+     * does not wake the thread that runs the rounds, because that thread wakes up at {@code resumeNanos} anyway. This
+     * field and {@code resumeNanos} are guarded by the pool's lock.
      */
     private boolean pausing;
 
@@ -88,9 +88,9 @@ public final class Rounds extends AgentPool implements Agent {
     private @Nullable Thread givesTurns;
 
     /**
-     * The action that starts a round after work has been queued. If other threads may run rounds, it runs one on the
-     * calling thread, deferred to the end of that thread's current {@link Burst} if there is one. Otherwise it wakes
-     * the dedicated thread.
+     * The action that starts a round after work has been queued. If only the dedicated thread may run rounds, the
+     * action wakes that thread. If other threads may run them too, the action runs the round on the calling thread. A
+     * calling thread that is inside a {@link Burst} runs the round when the burst ends.
      */
     private volatile Runnable help = () -> wakeUp.run();
 
@@ -112,8 +112,9 @@ public final class Rounds extends AgentPool implements Agent {
     }
 
     /**
-     * Adds a worker like {@link #add}, and gives it a {@linkplain Agent#onHelp help callback}. A thread that calls that
-     * callback runs a whole round itself if possible, instead of waking the dedicated thread.
+     * Adds an agent like {@link #add}, and also gives the agent a callback through {@link Agent#onHelp}. A thread that
+     * has queued work for the agent can invoke that callback. The thread then runs the next round itself if possible,
+     * which saves waking this scheduler's dedicated thread.
      */
     public Handle addWithHelp(Agent agent, long maxSleepNanos, Consumer<Throwable> onAgentError) {
         Handle handle = new Handle(agent, maxSleepNanos, onAgentError);
@@ -125,20 +126,26 @@ public final class Rounds extends AgentPool implements Agent {
         return handle;
     }
 
-    /** Makes an agent ready for the next round. The caller must call {@link #help} afterwards. */
+    /**
+     * Adds an agent to the ready queue without waking any thread. The caller must then call {@link #help}, which starts
+     * a round.
+     */
     void queue(Handle handle) {
         handle.wake(false);
     }
 
     /**
-     * Ensures that the ready workers are run soon, on the calling thread if possible, and otherwise on the dedicated
-     * thread.
+     * Starts a round that runs the ready agents. The round runs on the calling thread if possible, and otherwise on
+     * this scheduler's dedicated thread.
      */
     void help() {
         help.run();
     }
 
-    /** Checks whether the calling thread is running a round, and has not yet run the end-of-round action. */
+    /**
+     * Returns whether the calling thread is currently running the agents of a round. If so, the {@code endOfRound}
+     * action, such as a network flush, is still to come.
+     */
     public boolean isBeforeAction() {
         return Thread.currentThread().equals(givesTurns);
     }

@@ -24,11 +24,11 @@ final class PendingReads {
     private static final int CONTEXT_BYTES = 2 * Long.BYTES;
 
     /**
-     * The reads that share one ReadIndex request.
+     * A ReadIndex request and the reads that wait for its response.
      *
      * @param askedNanos a time just before the request was made
-     * @param leaderTerm the term in which this node made the request as leader; 0 if it was not the leader, or if the
-     *     answer must not establish a lease
+     * @param leaderTerm this node's term when it made the request as the leader. The value is 0 if the node was not the
+     *     leader, or if the response must not start or renew the leader's lease
      */
     record Batch(Bytes context, long askedTick, long askedNanos, long leaderTerm, List<Request.Read> reads) {}
 
@@ -88,8 +88,8 @@ final class PendingReads {
     }
 
     /**
-     * Checks whether the newest unanswered ReadIndex request will renew the leader's lease when it is answered. The
-     * request must have been made at or after {@code nanos}, by this node as the leader of {@code leaderTerm}.
+     * Returns whether a ReadIndex request that will renew the leader's lease is already in flight. That is the case if
+     * this node made its newest unanswered request at or after {@code nanos}, as the leader of term {@code leaderTerm}.
      */
     boolean hasLeaderRoundSince(long leaderTerm, long nanos) {
         Batch last = asked.peekLast();

@@ -10,8 +10,11 @@ import java.util.ArrayDeque;
  */
 public final class UnwrittenEntries {
     /**
-     * The sizes of proposed and received entries that are released from the memory budgets once the total number of
-     * finished disk writes reaches {@code writes}.
+     * An amount of memory to release from the budgets later.
+     *
+     * @param writes the total number of finished disk writes at which the memory is released
+     * @param proposed the size of the entries that were proposed on this node
+     * @param received the size of the entries that were received from other nodes
      */
     private record Charge(long writes, long proposed, long received) {}
 
@@ -47,7 +50,8 @@ public final class UnwrittenEntries {
      */
     public void endTurn(long receivedBytes) {
         received += receivedBytes;
-        // While the write queue is full, the Raft core may still hold entries that belong to no write yet.
+        // Do not schedule the release while the queue of disk writes is full. The Raft core may then hold entries that
+        // it could not submit yet, so finishing the outstanding writes would not free them.
         if (proposed + received > 0 && shares.areLimited() && writes.hasRoom()) {
             charges.addLast(new Charge(writes.finished() + writes.count(), proposed, received));
             proposed = 0;

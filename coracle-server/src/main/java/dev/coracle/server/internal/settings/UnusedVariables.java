@@ -18,7 +18,10 @@ import picocli.CommandLine.ParseResult;
 public final class UnusedVariables {
     private static final String PREFIX = "CORACLE_";
 
-    /** Variables that are read elsewhere, and those that Kubernetes sets for services named {@code coracle…}. */
+    /**
+     * Matches the {@code CORACLE_} variables that are not options but must not cause a warning. Some are read by other
+     * code. Kubernetes sets the others automatically for each service whose name starts with {@code coracle}.
+     */
     private static final Pattern FOREIGN =
             Pattern.compile(PREFIX + "(LOG|AT|KEY_PASSWORD|(.*_)?(SERVICE_HOST|PORT)(_.*)?)");
 

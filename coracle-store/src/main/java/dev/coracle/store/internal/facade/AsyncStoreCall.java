@@ -49,7 +49,9 @@ final class AsyncStoreCall<R> {
                 thrown -> result.publish(CompletableFuture.failedFuture(RaftException.of(thrown))));
     }
 
-    /** Sends a request as part of this call's trace. */
+    /**
+     * Runs {@code request} with this call's tracing context active, so that the request appears in the call's trace.
+     */
     <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> request) {
         return TracedCall.within(traced, request);
     }

@@ -54,8 +54,8 @@ public final class DefaultStore implements Store {
     private final AtomicBoolean closing = new AtomicBoolean();
 
     /**
-     * Completes during {@code close} when the cluster has confirmed the end of the lease and the sessions, or after
-     * {@link #CLOSE_TIMEOUT}.
+     * Completes during {@code close}, once the cluster has confirmed that this process's lease and client sessions have
+     * ended. Also completes if no confirmation arrives within {@link #CLOSE_TIMEOUT}.
      */
     private final CompletableFuture<Boolean> signedOff = new CompletableFuture<>();
 

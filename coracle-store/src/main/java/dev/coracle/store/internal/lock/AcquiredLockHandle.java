@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcquiredLockHandle implements Hold {
     /**
-     * The interval at which a pending release checks its deadline. The deadline is polled because one long timer task
-     * would keep this object in memory.
+     * The interval at which a release of the lock that is in progress checks whether it has timed out. A single timer
+     * for the whole timeout is not used, because it would keep this object in memory long after the release has
+     * finished.
      */
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -33,8 +34,8 @@ final class AcquiredLockHandle implements Hold {
     private final Duration releaseTimeout;
 
     /**
-     * Completes when the hold ends: with the reason if it was lost, or empty if it was released. The first completion
-     * wins.
+     * Completes when this process no longer holds the lock. The value is the reason if the lock was lost, or empty if
+     * the lock was released. If both happen, the first one determines the value.
      */
     private final CompletableFuture<Optional<String>> end = new CompletableFuture<>();
 
@@ -61,7 +62,8 @@ final class AcquiredLockHandle implements Hold {
         token = won.token();
         claim.lease.onHeld(claim, token);
         scheduler.whenDone(claim.lost, () -> end.complete(Optional.of(claim.lost.join())));
-        // These two callbacks only count and log, so they are not run again after an error.
+        // If onEnd or onLoss throws, ignore the error instead of retrying the callback. They only update counters and
+        // write log messages.
         scheduler.whenDone(end, (reason, failure) -> onEnd.run(), thrown -> {});
         scheduler.whenDone(loss, (reason, failure) -> onLoss.accept(reason), thrown -> {});
         scheduler.whenDone(end, () -> end.join().ifPresent(loss::complete));

@@ -41,7 +41,10 @@ final class HeapAdmissionGate {
     /** The budgets of the members that have reported their heap sizes. */
     private volatile List<HeapBudget> budgets = List.of();
 
-    /** The total {@link WriteHeapCostEstimator} of all admitted commands. Guarded by {@code this}, like the fields below. */
+    /**
+     * The total estimated heap cost of all commands admitted so far; see {@link WriteHeapCostEstimator}. Guarded by
+     * {@code this}, like the fields below.
+     */
     private long admitted;
 
     /**
@@ -51,8 +54,8 @@ final class HeapAdmissionGate {
     private long pending;
 
     /**
-     * The value of {@link #admitted} at which writes are held back until all members have been asked for their heap
-     * sizes.
+     * The limit on {@link #admitted} that applies until all members have been asked for their heap sizes. Writes beyond
+     * the limit are rejected temporarily. The value is {@code Long.MAX_VALUE} once all members have been asked.
      */
     private long unaskedLimit = Long.MAX_VALUE;
 
@@ -113,13 +116,14 @@ final class HeapAdmissionGate {
         if (growth == StoreState.Growth.NET) {
             throw StoreRefusalPhrase.FULL.exception(StoreCapacityUsage.ofHeap(tightest, state));
         }
-        // Old states that snapshots or watches still use are charged only in a single-member cluster, and only beyond
-        // the allowance for ordinary compactions.
+        // A snapshot in progress or a watch can keep old versions of the store in memory. Count that memory only in a
+        // single-member cluster, and only the part that exceeds the amount allowed for a normal history compaction.
         long earlierBytes =
                 tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
         synchronized (this) {
-            // A "trade" grows some keys and shrinks others. Admit one at a time, since concurrent trades could all rely
-            // on shrinking the same key.
+            // A "trade" is a command that fits into a full store only because it shrinks some keys while it grows
+            // others. Admit only one trade at a time, because concurrent trades could all count on shrinking the same
+            // key.
             boolean trades = growth == StoreState.Growth.TRADED;
             if ((trades && admitted - pending < lastTrade)
                     || admitted >= unaskedLimit
@@ -139,7 +143,8 @@ final class HeapAdmissionGate {
         try {
             return request instanceof Request.Write write ? state.growthBy(write.txn()) : StoreState.Growth.NET;
         } catch (StoreException refusal) {
-            // Let the command through, so that apply() responds. A retried command must get its original result.
+            // The command is invalid in the current state, but admit it and let apply() produce the response. It may be
+            // a retry of a command that has already succeeded, and must then get its original result.
             return StoreState.Growth.NONE;
         }
     }
@@ -155,8 +160,8 @@ final class HeapAdmissionGate {
     }
 
     /**
-     * Returns whether every heap has space for another write. The write's own cost is not counted, so that a large one
-     * is admitted eventually.
+     * Returns whether every member's heap has space for another write. The check does not require the new write's whole
+     * cost to fit, because a large write might then never be admitted.
      */
     private boolean hasRoom(long cost, long otherBytes, StoreState state) {
         for (HeapBudget budget : budgets) {
@@ -168,7 +173,10 @@ final class HeapAdmissionGate {
         return true;
     }
 
-    /** Updates the accounting after a command has been applied. */
+    /**
+     * Subtracts an applied command's heap cost from {@code pending}, and updates the usage of the heap reserve for
+     * locks.
+     */
     synchronized void applied(Request request, StoreState before, StoreState after) {
         lockRoom.applied(request, before, after);
         if (pending > 0) {
@@ -180,15 +188,19 @@ final class HeapAdmissionGate {
         return admitted;
     }
 
-    /** Records that all commands up to an earlier value of {@link #admitted()} have been applied or lost. */
+    /**
+     * Removes old commands from the {@code pending} heap cost. {@code mark} is a value that {@link #admitted()}
+     * returned earlier. The caller guarantees that every command admitted before then has been applied or will never
+     * be.
+     */
     synchronized void settle(long mark) {
         pending = Math.min(pending, admitted - mark);
     }
 
     /**
-     * Returns whether a write has been delayed for lack of heap since the last call, and some admitted commands are
-     * still not applied. Those commands may have been lost, in which case their cost should be released. Each call
-     * resets the record of delayed writes.
+     * Returns whether the caller should check for admitted commands that were never committed, so that their heap cost
+     * can be released. The result is true if a write was temporarily rejected since the previous call, and some
+     * admitted commands have not been applied yet.
      */
     synchronized boolean takeHeldBack() {
         boolean result = heldBack && pending > 0;

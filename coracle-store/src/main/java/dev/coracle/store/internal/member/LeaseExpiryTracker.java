@@ -27,34 +27,34 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaseExpiryTracker {
     /**
-     * The interval at which elapsed time is recorded in the log for long leases, so that a restart extends them by at
-     * most this much.
+     * The interval at which the leader records in the Raft log how much of a long lease's TTL has elapsed. A restart
+     * loses only the unrecorded time, and so extends a lease by at most this interval.
      */
     private static final long STEP_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
     /**
-     * The grace period in which a new leader expires no leases, so that holders can find it. A shorter TTL shortens the
-     * period.
+     * The grace period after an election, during which the new leader does not expire any lease. It gives the lease
+     * holders time to find the new leader. For a lease with a shorter TTL, the grace period is that TTL.
      */
     private static final long GRACE_MILLIS = TimeUnit.SECONDS.toMillis(5);
 
     /**
-     * The number of grace periods that a lease gets without a renewal. Otherwise frequent leader changes would keep it
-     * alive forever.
+     * The maximum number of grace periods that can delay the expiry of a lease that is not renewed. Each new leader
+     * starts a grace period, so without this limit frequent leader changes could keep a lease alive forever.
      */
     private static final int MAX_GRACE_PERIODS = 3;
 
     static final int MAX_BATCH = 1000;
 
     /**
-     * The order in which leases expire if several are due. Leases of locks come first, so that a mass expiry of keys
-     * with a TTL does not delay the release of locks.
+     * The priority of a lease when several leases are due to expire, from highest to lowest. Leases that locks use come
+     * first, so that the expiry of many ordinary keys does not delay the release of a lock.
      */
     private enum Rank {
-        /** The lease has had a key in a lock's queue. */
+        /** A lease that a client has used to hold a lock or to wait for one. */
         HOLDER,
         GRANTED,
-        /** The lease was created by a put with a TTL. */
+        /** A lease that was created implicitly for one key, by a put with a TTL. */
         ENTRY
     }
 
@@ -69,13 +69,18 @@ final class LeaseExpiryTracker {
     private final long originNanos;
     private final Map<Long, Note> notes = new HashMap<>();
 
-    /** The {@link #notes} of each rank, ordered by due time. */
+    /** The lease timers in {@link #notes}, grouped by expiry priority. Each set is ordered by due time. */
     private final Map<Rank, NavigableSet<Note>> byDue = new EnumMap<>(Rank.class);
 
-    /** The last revision whose events were examined. Used only on the applier thread. */
+    /**
+     * The last store revision whose key changes have been scanned for new lock keys. Used only on the applier thread.
+     */
     private long seenRevision;
 
-    /** The total time during which this member has seen a leader in its grace period. */
+    /**
+     * The total time spent in grace periods, as observed by this member. A grace period is the time after an election
+     * during which the new leader does not expire leases.
+     */
     private long graceNanos;
 
     /** The term of the leader at the last {@link #tick}, or 0 if none was known. */
@@ -135,11 +140,15 @@ final class LeaseExpiryTracker {
         }
     }
 
-    /** Makes a lease expire before other due leases, because it blocks a lock. */
+    /**
+     * Gives a lease the highest expiry priority, so that it is expired before other leases that are due at the same
+     * time. Used for leases that a lock's waiters depend on.
+     */
     synchronized void prefer(long id) {
         Note old = notes.get(id);
         if (old != null && old.rank != Rank.HOLDER) {
-            // Add before removing, so that an Error cannot leave the lease without a timer.
+            // Add the new timer before removing the old one, so that the lease still has a timer if an OutOfMemoryError
+            // occurs in between.
             add(new Note(
                     id, old.stamp, old.ttlMillis, old.notedNanos, old.dueNanos, old.earlierGraceNanos, Rank.HOLDER));
             ranked(old.rank).remove(old);
@@ -147,7 +156,7 @@ final class LeaseExpiryTracker {
     }
 
     private void add(Note note) {
-        Long id = note.id; // The ID is boxed before any collection is changed, because boxing can run out of memory.
+        Long id = note.id; // Box first, since boxing can run out of memory between the two updates.
         ranked(note.rank).add(note);
         notes.put(id, note);
     }
@@ -173,8 +182,9 @@ final class LeaseExpiryTracker {
     }
 
     /**
-     * Returns the next batch of due leases with their elapsed times, for a member that has been the leader for
-     * {@code ledNanos}.
+     * Returns up to {@code MAX_BATCH} leases whose timers are due, each with the time that has elapsed on its timer.
+     * {@code ledNanos} is how long this member has been the leader. It is used to omit leases that the new leader's
+     * grace period still protects.
      */
     synchronized List<Request.Aging> due(long ledNanos) {
         long nowNanos = now();

@@ -18,7 +18,10 @@ final class MemberHeapSizes {
     private final Heap own;
     private final boolean hosted;
 
-    /** The heap of every member that has been asked; {@code Heap.UNKNOWN} if it has never responded. */
+    /**
+     * The reported heap size of each member that has been asked, by member ID. The value is {@code Heap.UNKNOWN} if the
+     * member has never responded.
+     */
     private final Map<Long, Heap> stated = new HashMap<>();
 
     private long sessionBytes;
@@ -47,7 +50,8 @@ final class MemberHeapSizes {
             long id = report.member().id();
             stated.put(id, report.isRunning() ? report.heap() : before.getOrDefault(id, Heap.UNKNOWN));
             if (id == self) {
-                // Round down to whole MiB, so that the limit does not change with each command.
+                // The store's size limit depends on the memory used by client sessions. Round that down to whole MiB,
+                // so that the limit does not change with each command.
                 sessionBytes = report.sessionBytes() >> 20 << 20;
             }
         }

@@ -19,7 +19,7 @@ final class OldStateHeapEstimator {
     /** The state that is being written to a snapshot, or null. A member writes only one snapshot at a time. */
     private volatile @Nullable StoreState pinned;
 
-    /** The oldest revision that the history had before the latest compaction. */
+    /** The oldest revision in the store's history as it was just before the most recent compaction. */
     private volatile long dropped;
 
     OldStateHeapEstimator(LocalWatchEventFeed feed) {

@@ -18,12 +18,16 @@ final class ReservedHeapForLocks {
     private volatile boolean overLimit;
 
     /**
-     * The bytes that locks have added since the store went over the limit, minus deletions. Never negative. Guarded by
-     * {@code this}.
+     * The number of bytes of the reserve that are in use. Lock commands increase it and deletions decrease it, starting
+     * from 0 when the store exceeds its heap limit. Never negative. Guarded by {@code this}.
      */
     private long takenBytes;
 
-    /** Returns whether a command may use the reserve, and records whether the store is over the limit. */
+    /**
+     * Returns whether a command may use the heap that is reserved for locks. That requires that the store is over its
+     * heap limit, that the command belongs to a lock, and that the reserve is not used up. Also updates
+     * {@code overLimit}.
+     */
     boolean admits(Request request, HeapBudget tightest, StoreState state) {
         if (tightest.freeBytes(state) > 0) {
             overLimit = false;

@@ -21,7 +21,7 @@ final class KeyTree {
     /** The lowest key of each item, ascending. */
     private final byte[][] keys;
 
-    /** The {@link KeyTreeSearchHints} for {@link #keys}. */
+    /** Data that speeds up searching in {@link #keys}; see {@link KeyTreeSearchHints}. */
     private final byte[] hints;
 
     /**
@@ -76,7 +76,10 @@ final class KeyTree {
         return rank + (place < 0 ? ~place : place);
     }
 
-    /** Returns a view of the entries with ranks from {@code from}, inclusive, to {@code to}, exclusive. */
+    /**
+     * Returns a view of the entries at positions {@code from}, inclusive, to {@code to}, exclusive. Positions count
+     * from 0 in ascending key order.
+     */
     Collection<KeyValue> between(int from, int to, boolean descending) {
         return new AbstractCollection<>() {
             @Override
@@ -146,7 +149,7 @@ final class KeyTree {
         return splice(first, first + 2, joined.items.length > MAX_ITEMS ? joined.split() : parentOf(joined));
     }
 
-    @SuppressWarnings("ReferenceEquality") // Replace even an equal array, which the heap estimate no longer counts.
+    @SuppressWarnings("ReferenceEquality") // Keep only the new key array, even if the old one is equal.
     private KeyTree replace(int place, byte[] key, Object item, int newSize) {
         Object[] newItems = items.clone();
         newItems[place] = item;
@@ -174,7 +177,7 @@ final class KeyTree {
         return result;
     }
 
-    /** Returns a parent of the two halves of this node. */
+    /** Splits this node into two halves, and returns a new node that has the halves as its children. */
     private KeyTree split() {
         int middle = items.length / 2;
         return parentOf(splice(middle, items.length, EMPTY), splice(0, middle, EMPTY));
@@ -211,7 +214,10 @@ final class KeyTree {
         return KeyTreeSearchHints.search(hints, keys, items.length, key);
     }
 
-    /** An iterator over a range of ranks, which descends from the root once per leaf. */
+    /**
+     * An iterator over the entries in a range of positions, where positions count from 0 in key order. It finds each
+     * leaf by descending from the root.
+     */
     private static final class Cursor implements Iterator<KeyValue> {
         private final KeyTree root;
         private final int end;
@@ -219,7 +225,7 @@ final class KeyTree {
         private int rank;
         private KeyTree node = EMPTY;
 
-        /** The rank of the first entry of {@link #node}. */
+        /** The position of {@link #node}'s first entry among all entries of the tree, in key order. */
         private int first;
 
         Cursor(KeyTree root, int rank, int end, int step) {

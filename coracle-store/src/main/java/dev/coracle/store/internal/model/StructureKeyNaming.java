@@ -7,7 +7,8 @@ import java.util.Objects;
 
 /** Validates and escapes the names of locks, maps and other structures, and defines the prefixes of their keys. */
 public final class StructureKeyNaming {
-    // Key prefixes and segments. They must be the same in all versions.
+    // The prefixes and path segments of the keys that the structures use. They must never change, because processes of
+    // different versions share these keys.
     public static final String READ_WRITE_LOCKS = "rwlock:";
     public static final String READ = "read/";
     public static final String WRITE = "write/";
@@ -69,7 +70,8 @@ public final class StructureKeyNaming {
      */
     public static boolean isQueueKey(ByteString key, long lease) {
         String hex = "/" + Long.toString(lease, 16);
-        // Allow for the dash and number that follow the lease ID in Coracle's keys.
+        // Search only the end of the key. Include 20 extra bytes, because Coracle's lock keys have a dash and a number
+        // after the lease ID.
         int from = Math.max(0, key.size() - hex.length() - 20);
         return key.substring(from).toString(StandardCharsets.ISO_8859_1).contains(hex);
     }

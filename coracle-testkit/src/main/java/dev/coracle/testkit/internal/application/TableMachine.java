@@ -84,7 +84,7 @@ final class TableMachine<C, R extends @Nullable Object> implements DiskStateMach
             try {
                 open.flush(machine.save(), all.compacts());
             } catch (IOException e) {
-                // A failed flush loses nothing: the state is still in memory, and the next flush writes it.
+                // Ignore the failure. The state is still in memory, and the next flush writes it to disk.
             }
         }
         return result;

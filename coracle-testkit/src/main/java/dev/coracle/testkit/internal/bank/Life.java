@@ -14,30 +14,34 @@ final class Life {
     final String name;
     final Change origin;
 
-    /** The storage key of the first replica of this incarnation that started. */
+    /**
+     * The key that identifies a replica's files on its host, for the first replica that started in this incarnation of
+     * the group.
+     */
     final long key;
 
     /**
-     * The required prefix of the group's journal: the lines that it certainly inherited, followed by all lines that its
-     * replicas have booked since.
+     * The bookings with which the group's own list of bookings must begin. First come those that this incarnation is
+     * known to have inherited from a backup or a recovery. They are followed by all bookings that its replicas have
+     * made since.
      */
     final List<Booking> journal = new ArrayList<>();
 
     /**
-     * Identifies the point in time that the group's state comes from. Groups with equal values must agree on the
-     * messages between them.
+     * A number that identifies the point in time from which this group's state was restored. Two groups with the same
+     * number must agree on which messages they have exchanged.
      */
     int moment;
 
     /**
-     * Whether the group must not publish events until the operator releases it. A restored copy of another group must
-     * also hold back its timers and messages.
+     * Whether the group's publishing of events is suspended until the operator resumes it. If the group was restored as
+     * a copy of another group, its timers and messages are suspended too.
      */
     boolean isHeld;
 
     /**
-     * Whether the cluster was restored without this group, although the operator had not discarded the group when the
-     * backup finished.
+     * Whether this group is missing from the restored cluster although it still existed when the backup finished. A
+     * group that the operator had discarded by then does not count.
      */
     boolean isLeftBehind;
 
@@ -48,7 +52,8 @@ final class Life {
     Life predecessor;
 
     /**
-     * The last event as reported by the restore or recovery that began this incarnation, or null if none was reported.
+     * The last surviving event that Coracle reported when it restored or recovered the group into this incarnation, or
+     * null if it reported none.
      */
     @Nullable
     LastEvent lastEvent;

@@ -14,15 +14,19 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The bank's business logic in one release, for one replica. It deliberately does no deduplication, so that every
- * duplicate shows up in the journal.
+ * The business logic of the simulated bank. Each instance serves one replica and behaves as one release of the
+ * application. It deliberately does not deduplicate commands, so that a command that is applied twice appears twice in
+ * the list of bookings.
  */
 public final class Teller {
     static final String TYPE = "account";
     static final Codec<Command> COMMANDS = Codec.records(Command.class);
     static final Topic<Booking> BOOKINGS = Topic.of("bookings", Booking.CODEC);
 
-    /** The topic of an additional event, which every second application version emits before the booking event. */
+    /**
+     * The topic of an extra event that is emitted before each booking event, but only at odd application versions. A
+     * deliberately faulty release can emit it at even versions instead.
+     */
     static final Topic<Booking> NOTICES = Topic.of("notices", Booking.CODEC);
 
     private final Release release;
@@ -36,7 +40,8 @@ public final class Teller {
     /**
      * Initializes this object when its replica starts.
      *
-     * @param newWitness receives the journal after each booking
+     * @param newWitness called after each booking with the list of all bookings so far
+     * @param damaged whether {@code checkFiles} should fail, to simulate a damaged replica
      */
     void onStart(Consumer<List<Booking>> newWitness, boolean damaged) {
         witness = newWitness;

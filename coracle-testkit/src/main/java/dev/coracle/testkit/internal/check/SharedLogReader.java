@@ -15,8 +15,10 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one replica's log from a host's durable files: the journal, its summary, and the replica's entry files. This is the testkit's own
- * parser of the formats in docs/internals/shared-log.md. Each new summary replaces what was read before, as it would at a restart.
+ * Reads one replica's log from the durable files of a host. Those files are the journal that all groups share, the
+ * journal's latest snapshot (the "summary"), and the replica's own entry files. This is the testkit's independent
+ * parser of the formats in docs/internals/shared-log.md. When a new summary appears, the reader discards its state and
+ * starts from that summary, as a restarting host would.
  */
 public final class SharedLogReader implements WalReader.Records {
     private static final int ENTRY = 1;
@@ -44,8 +46,9 @@ public final class SharedLogReader implements WalReader.Records {
     private long replayed;
 
     /**
-     * An entry file that the latest summary lists but that is missing from the disk, or null. This is not a violation
-     * if the journal later drops the replica, or commits a snapshot that covers the file up to {@code missingUpTo}.
+     * An entry file that is missing from the disk although the journal's latest snapshot lists it, or null. The missing
+     * file is harmless if a later journal record makes it obsolete. Such a record either drops the replica, or commits
+     * a snapshot that reaches index {@code missingUpTo}.
      */
     private @Nullable Path missing;
 

@@ -37,8 +37,8 @@ public final class Operator {
     /** What the operator remembers about one host and the cluster member that runs there. */
     private static final class HostRecord {
         /**
-         * The addresses of the other hosts, as they were passed to this member the last time that it was started with
-         * the settings for joining an existing cluster.
+         * The addresses of other hosts that this member was given when it was last started in order to join an existing
+         * cluster.
          */
         List<String> given = List.of();
 
@@ -307,7 +307,10 @@ public final class Operator {
         cluster.setDamaged(host, false);
     }
 
-    /** Restarts the stopped replicas of a running host. If one refuses its damaged files, the host is replaced instead. */
+    /**
+     * Restarts the stopped replicas of a running host. If a replica cannot start because a fault has damaged its files,
+     * kills the host and replaces its disk.
+     */
     private void reviveReplicas(int host) {
         for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
             if (group.refusesDamage(host) && hostRecords.get(host).damagedId != 0) {

@@ -30,7 +30,10 @@ public final class Receiver {
     private static final class Stream {
         final NavigableMap<EffectId, Tally.Emitted> events = new TreeMap<>();
 
-        /** Whether the next event may reuse a sequence number, because the group has lost its most recent commands. */
+        /**
+         * Whether the next event may repeat a sequence number that was already received. That is allowed after the
+         * group was restored to an older state.
+         */
         boolean mayFallBack;
     }
 
@@ -58,8 +61,8 @@ public final class Receiver {
     }
 
     /**
-     * Sets whether publishing is on hold. Pass true before a restored cluster starts, and false before its publishers
-     * are released.
+     * Sets whether the groups are expected to hold back their events, as they must after a restore. Pass true before a
+     * restored cluster starts, and false before the operator lets it resume publishing.
      */
     public void setHeld(boolean value) {
         held = value;

@@ -45,10 +45,9 @@ public final class Nemesis {
             Fault.ROTTEN_GROUP_FILE);
 
     /**
-     * Sets how often an injected fault is followed by an {@link AvailabilityCheck}: once per this many faults, on
-     * average. Three faults are followed by a check half of the time instead: a hanging state machine, a hanging disk
-     * and a full disk. These three are harder for the cluster to notice, because the broken member still answers
-     * messages.
+     * On average, one in this many injected faults is followed by an {@link AvailabilityCheck}. Three kinds of fault
+     * are checked more often, half of the time: a hanging state machine, a hanging disk and a full disk. They are
+     * harder for the cluster to notice, because the broken member still responds to messages.
      */
     private static final int FAULTS_PER_TRIAL = 10;
 
@@ -424,8 +423,8 @@ public final class Nemesis {
     }
 
     /**
-     * Moves {@code host} to a new address, and starts a second cluster with one member at the host's old address.
-     * {@code founder} is the id for the member of the second cluster.
+     * Moves {@code host} to a new address, and starts an unrelated single-member cluster at the old address.
+     * {@code founder} is the member ID to use in that second cluster.
      */
     private void reuseAddress(int host, long founder) {
         String address = processes.address(host);

@@ -20,7 +20,8 @@ import java.util.SplittableRandom;
 
 /**
  * Injects random faults into the pods of a {@link StatefulSet}, starting before the cluster is formed. Bootstrapping
- * and replacing a member are very quick, so each change of a volume is followed by a burst of faults to hit them.
+ * the cluster and replacing a member take very little time, so randomly timed faults would rarely hit them. Each change
+ * of a pod's volume is therefore followed by a burst of faults.
  */
 public final class PodFaults {
     private static final Set<Fault> OF_PROCESSES =

@@ -21,7 +21,8 @@ final class Groups {
     static final String COPY = "copy";
 
     /**
-     * The claim that an operator must hold to stop, drain or replace hosts. The claim for a group is the group's name.
+     * The name of the exclusive lock that a simulated operator must hold to stop, drain or replace hosts. Each group
+     * also has such a lock, which is named after the group.
      */
     static final String HOSTS = "the hosts";
 
@@ -67,7 +68,10 @@ final class Groups {
         existing.remove(name);
     }
 
-    /** Claims a random group that clients use, and runs {@code work} on it. */
+    /**
+     * Picks a random group among those that clients use, and runs {@code work} while holding that group's exclusive
+     * lock. Returns the result of {@code work}.
+     */
     boolean withAny(SplittableRandom random, Predicate<String> work) {
         while (true) {
             String name = any(inUse(), random);

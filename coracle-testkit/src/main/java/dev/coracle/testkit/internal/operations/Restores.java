@@ -136,8 +136,9 @@ record Restores(
 
     private boolean foundFrom(Backup backup, boolean publishes) {
         giveUpCluster(backup);
-        // Try a faulty release only on a consistent backup with no earlier faulty release. Other backups may contain
-        // entries whose effects the replica never checked, or found to differ.
+        // Test a faulty application release on this backup only if all groups were backed up at the same moment, and no
+        // faulty release has run before. In other backups, the effects of some log entries may never have been checked,
+        // or may already be known to differ.
         if (backup.isOfOneMoment() && !fleet.hadMistake()) {
             tryMistake(backup);
         }
@@ -154,8 +155,9 @@ record Restores(
     }
 
     /**
-     * Checks that a release with different effects but the same version number stops in every group where it
-     * contradicts the backup.
+     * Starts a faulty application release on the restored backup. The release has the same version number as the
+     * correct one, but emits different events. Checks that every group in which the replayed events differ from the
+     * recorded ones stops, instead of continuing with a warning.
      */
     private void tryMistake(Backup backup) {
         restoreFirstHost(StoppedHost.Source.host(backup.in()));

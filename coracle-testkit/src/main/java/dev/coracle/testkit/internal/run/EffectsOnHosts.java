@@ -38,7 +38,7 @@ final class EffectsOnHosts implements EffectsShape {
     private final SimProcess outside;
     private @Nullable HostClient client;
 
-    /** The last backup that has succeeded. */
+    /** The contents of the last successful backup, or null. */
     private byte @Nullable [] backup;
 
     private boolean backingUp;
@@ -54,8 +54,8 @@ final class EffectsOnHosts implements EffectsShape {
                     .applicationVersion(choices.since())
                     .publisher(Tally.TOPIC, choices.receiver().publisherOf(host));
             if (placement != null) {
-                // Synchronize the wall clock explicitly. Starting a state machine with effects would do so, but this
-                // host may only lead the group without effects.
+                // Synchronize this host's wall clock explicitly. That normally happens when the host starts a state
+                // machine that uses effects, but this host may get only a replica of a group that uses none.
                 host.synchronizeCalendar();
                 placement.configure(processes.numberOf(host), builder);
             }
@@ -170,8 +170,8 @@ final class EffectsOnHosts implements EffectsShape {
 
     @Override
     public boolean restoreOlderState(Operator operator, Runnable meanwhile, SplittableRandom random) {
-        // Usually take a new backup under load, because a backup that succeeded during the faults often captured an
-        // idle cluster.
+        // In three of four runs, discard the earlier backup and take a new one while clients are active. Backups that
+        // succeed during the faults have often captured an idle cluster, which tests less.
         backup = random.nextInt(4) == 0 ? backup : null;
         for (int tries = 0; backup == null || backingUp; tries++) {
             RunSteps.require(Invariant.BACKUP_COMPLETE, tries < 200, "healthy hosts write no backup: " + cluster);
@@ -189,8 +189,8 @@ final class EffectsOnHosts implements EffectsShape {
     }
 
     /**
-     * Takes a backup while one link is slow, so that the groups led by one host get their snapshots and backup barriers
-     * later than the others.
+     * Takes a backup while the link to one group's leader is slow. The backup's requests then reach the groups led by
+     * that host later than the other groups, which tests that the backup is still consistent.
      */
     private void backUpOverSlowLink(SplittableRandom random) {
         int host = random.nextInt(processes.hosts());

@@ -31,14 +31,19 @@ import org.jspecify.annotations.Nullable;
  * addressed by one of its keys.
  */
 final class HostGateways {
-    /** A client's description of a group or shard set. {@code shards} is 0 for a single group. */
+    /**
+     * The number of shards and the group type with which clients address a group or shard set. {@code shards} is 0 for
+     * a single group.
+     */
     private record Declared(int shards, GroupType<?, ?, ?> type) {}
 
     private final HostCluster cluster;
     private final RemoteClient<HostClient> remote;
     private final Map<String, Declared> declared = new HashMap<>();
 
-    /** The shard sets whose shard count the client {@link #setsOf} has already fetched, by name. */
+    /**
+     * A cache of the results of {@code HostClient.shards}, by name. It is valid only for the client in {@link #setsOf}.
+     */
     private final Map<String, Shards<?, ?>> sets = new HashMap<>();
 
     private @Nullable HostClient setsOf;
@@ -57,26 +62,27 @@ final class HostGateways {
     }
 
     /**
-     * Returns the factory of clients that send harmful requests to a group. Verification requests go through a replica,
-     * because {@link HostClient} has no such call.
+     * Returns the factory of the clients that a {@code HarmfulRequest} test uses to send its requests to a group.
+     * Requests to verify the replicas' state are sent through a replica instead of a client.
      */
     <C, R extends @Nullable Object> HarmfulRequest.Senders<C, R> harmfulSenders(
             HostedGroup<?, ?> group, SplittableRandom random) {
         Processes processes = cluster.processes();
         return new HarmfulRequest.Senders<>() {
             @Override
-            @SuppressWarnings("unchecked") // The group's type has these commands and results.
+            @SuppressWarnings("unchecked") // C and R match the group's type.
             public RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries) {
                 HostClient client = builder()
                         .repeatLostQueries(repeatLostQueries)
                         .open(processes.bootClient().world());
-                // Close the HostClient later. Closing only the group's client would leave it calling the hosts forever.
+                // Schedule the closing of the HostClient. The caller closes only the returned per-group client, and the
+                // HostClient would then keep calling the hosts forever.
                 processes.after(HarmfulRequest.TIMEOUT.multipliedBy(4), client::close);
                 return client.client(group.name(), (GroupType<Numbered<C>, Numbered<R>, ?>) type(group.name()));
             }
 
             @Override
-            @SuppressWarnings("unchecked") // The group's type has these commands and results.
+            @SuppressWarnings("unchecked") // C and R match the group's type.
             public RaftClient<Numbered<C>, Numbered<R>> anyClient() {
                 int host = random.nextInt(processes.hosts());
                 if (group.member(host) == null || random.nextBoolean()) {
@@ -129,7 +135,7 @@ final class HostGateways {
                 : throughClient(group, timeout, random);
     }
 
-    @SuppressWarnings("unchecked") // The group's type has these commands and results.
+    @SuppressWarnings("unchecked") // C and R match the group's type.
     private <C, R extends @Nullable Object> Gateway<C, R> throughClient(
             String group, Duration timeout, SplittableRandom random) {
         HostClient client = remote.get();
@@ -141,8 +147,8 @@ final class HostGateways {
         GroupType<C, R, ?> type = (GroupType<C, R, ?>) type(group);
         Shards<C, R> shards = (Shards<C, R>) sets.get(name);
         if (shards == null && !name.equals(group)) {
-            // This call blocks until a host responds, so it needs its own thread. Until it returns, shards are
-            // addressed by name.
+            // HostClient.shards() blocks until a host responds, so call it on a separate thread. Until it returns, get
+            // each shard's client by the shard's name instead of by a key.
             var unused = cluster.calls()
                     .block(
                             remote.process(),
@@ -178,7 +184,7 @@ final class HostGateways {
         return slash < 0 ? group : group.substring(0, slash);
     }
 
-    @SuppressWarnings("unchecked") // The group's type has these commands and results.
+    @SuppressWarnings("unchecked") // C and R match the group's type.
     private <C, R extends @Nullable Object> Gateway<C, R> throughHost(
             String group, int host, Duration timeout, SplittableRandom random) {
         RaftHostProcess process = Objects.requireNonNull(cluster.process(host));
@@ -192,7 +198,10 @@ final class HostGateways {
         return new Gateway.Remote<>(cluster.calls(), process.process(), client, timeout, random);
     }
 
-    /** Finds a key that belongs to a shard by the documented rule, and returns the client that {@code shards} has for that key. */
+    /**
+     * Returns the client for the shard named {@code group}, obtained from {@code shards} by key. The key is found by
+     * trying random keys until the documented CRC32C hash maps one to that shard.
+     */
     private <C, R extends @Nullable Object> RaftClient<C, R> byKey(
             String group, Shards<C, R> shards, SplittableRandom random) {
         int count = Objects.requireNonNull(declared.get(declarationOf(group))).shards;

@@ -60,8 +60,10 @@ final class HostInspections {
     private final GroupAdministrator administration;
 
     /**
-     * A period in which a group has had no leader: the group's election count at that point, and the time when this was
-     * first observed.
+     * Records that a group was observed without a leader.
+     *
+     * @param elections the number of elections that the group had had by then
+     * @param since the time of the first such observation
      */
     private record Vacancy(int elections, Duration since) {}
 
@@ -246,7 +248,8 @@ final class HostInspections {
     }
 
     /**
-     * Checks that a host lists a group whose replica is running, and returns that replica and its service when asked.
+     * Checks a host's methods for looking up a group whose replica is running on that host. The host must list the
+     * group, and must return the right replica and service for it.
      */
     private void checkGroups(int number, RaftHost host, HostedGroup<?, ?> group) {
         RaftNode node = group.node(number);
@@ -268,7 +271,10 @@ final class HostInspections {
                 id.filter(any -> name.equals(serviceGroup)).map(List::of));
     }
 
-    /** Records a call of {@link RaftHost}, and checks what it has returned. */
+    /**
+     * Notes that the {@link RaftHost} method named {@code call} was exercised, and reports a violation if its result
+     * {@code actual} differs from {@code expected}.
+     */
     private void expect(int number, String call, Object actual, Object expected) {
         calls.note("RaftHost." + call);
         require(
@@ -300,8 +306,8 @@ final class HostInspections {
     }
 
     /**
-     * Repeats the removal of a host that has lost its disk, as soon as that host has left the root group. Other groups
-     * may still have it as a member.
+     * Calls {@code HostClient.remove} for a host that has lost its disk, once the root group has already removed that
+     * host. This tests removing a host that other groups may still have as a member.
      */
     private void removeIfReplaced() {
         List<Member> members = operator.members();
@@ -313,8 +319,8 @@ final class HostInspections {
     }
 
     /**
-     * Removes a host that is already lost, unless {@code lost} is 0. Running hosts are removed by the REMOVE fault
-     * instead.
+     * Removes the host with ID {@code lost}, which has lost its disk, from the cluster. Does nothing if the ID is 0.
+     * The removal of running hosts is tested by {@code Fault.REMOVE} instead.
      */
     private void remove(long lost) {
         if (lost != 0) {

@@ -30,7 +30,10 @@ public final class PodRun implements SeedRun {
     private static final int WRITES = 100;
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(150);
 
-    /** A wait that is long enough for initial members with empty volumes to bootstrap a cluster several times over. */
+    /**
+     * How long to wait when checking that initial members with empty volumes do not bootstrap a second cluster. The
+     * time is several times as long as bootstrapping takes.
+     */
     private static final Duration TEMPTATION = Timing.REQUEST_TIMEOUT.multipliedBy(8);
 
     /** A state machine that stores the set of numbers written to it. */
@@ -107,8 +110,8 @@ public final class PodRun implements SeedRun {
         if (processes.runUntil(pods::isWhole, reckless ? TEMPTATION : Timing.RECOVERY_LIMIT) || !reckless) {
             requireAllWrites();
             if (losesVolumes && processes.hosts() > founders && random.nextBoolean()) {
-                // Wipe all initial members. The calls from the remaining pods must keep them from bootstrapping a new
-                // cluster.
+                // Erase the volumes of all initial members. They must not bootstrap a new cluster, because the pods
+                // that joined later keep calling them and so reveal that a cluster exists.
                 IntStream.range(0, founders).forEach(pods::loseVolume);
                 processes.run(TEMPTATION);
             }

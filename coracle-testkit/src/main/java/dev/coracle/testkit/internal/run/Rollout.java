@@ -56,8 +56,8 @@ final class Rollout {
         List<Integer> pods = operator.voters();
         List<RaftGroup<?, ?>> all = new ArrayList<>(cluster.hostedGroups());
         all.add(cluster);
-        // Skip the rollout if a damaged file or a throwing command would stop a replica after its restart. No readiness
-        // probe can predict that.
+        // Skip the rollout if a replica would stop after its restart, because one of its files is damaged or a command
+        // in its log throws. The rollout relies on readiness probes, which cannot predict such a failure.
         if (pods.size() < 3
                 || !pods.stream().allMatch(operator::hasIntactDisk)
                 || all.stream().anyMatch(group -> !group.skips().isEmpty())) {

@@ -21,16 +21,22 @@ import java.util.stream.Stream;
 final class TenantLedger {
     private final ViolationSink violations;
 
-    /** The first replica that started with each cluster ID, in the order of their starts. */
+    /**
+     * For each group incarnation, the first of its replicas that started, by cluster ID. The map is ordered by start
+     * time.
+     */
     private final Map<Long, World.Replica> lives = new LinkedHashMap<>();
 
     /** The cluster IDs of the group incarnations that have ended, and so must not acknowledge any more commands. */
     private final Set<Long> ended = new HashSet<>();
 
-    /** The marks that each group incarnation has acknowledged, by cluster ID. */
+    /**
+     * The commands that each group incarnation has acknowledged, by cluster ID. A command is identified by a unique
+     * string, its "mark".
+     */
     private final Map<Long, Set<String>> acknowledged = new HashMap<>();
 
-    /** For each mark, the ID of the first group that applied it. */
+    /** Maps each command's identifying string (its "mark") to the ID of the first group that applied the command. */
     private final Map<String, Long> appliers = new HashMap<>();
 
     /** The storage key of each replica, by group and member ID. */
@@ -70,7 +76,10 @@ final class TenantLedger {
         ended.addAll(clusters);
     }
 
-    /** Makes a replica fail whenever it reads a snapshot. */
+    /**
+     * Marks the replica with the given cluster ID and member ID as broken, so that it fails whenever it reads a
+     * snapshot.
+     */
     void breakReplica(long cluster, long member) {
         broken.add(List.of(cluster, member));
     }
@@ -91,7 +100,11 @@ final class TenantLedger {
         return appliers.containsKey(mark);
     }
 
-    /** Returns a callback that checks the result of a command. Call this method before sending the command. */
+    /**
+     * Returns a callback that checks the result of the command identified by {@code mark}. The result must not come
+     * from a group incarnation that had already ended when this method was called. Call this method before sending the
+     * command.
+     */
     Consumer<Tenant.Answer> beforeCommand(String mark) {
         Set<Long> endedBefore = Set.copyOf(ended);
         return answer -> {
@@ -108,7 +121,10 @@ final class TenantLedger {
         acknowledged.computeIfAbsent(cluster, absent -> new HashSet<>()).addAll(marks);
     }
 
-    /** Returns all marks that any group with this name has acknowledged. */
+    /**
+     * Returns the identifying strings ("marks") of all commands that any incarnation of the named group has
+     * acknowledged.
+     */
     Set<String> marksOf(String name) {
         return livesOf(name)
                 .flatMap(life -> acknowledged.getOrDefault(life.clusterId(), Set.of()).stream())

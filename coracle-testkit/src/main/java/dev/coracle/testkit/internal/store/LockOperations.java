@@ -303,7 +303,10 @@ final class LockOperations {
         }
     }
 
-    /** Releases a hold, and checks that the call throws if, and only if, the hold had been lost. */
+    /**
+     * Releases an acquired lock by running {@code release}. Checks that the call throws {@code HoldLostException} if,
+     * and only if, the lock had already been lost.
+     */
     static void release(UserContext context, Users.Rules rules, Holds.AcquiredHold held, String call, Runnable release)
             throws InterruptedException {
         User user = held.user();
@@ -333,8 +336,8 @@ final class LockOperations {
     }
 
     /**
-     * Checks whether releasing a valid hold may legitimately find its key missing, and therefore report the hold as
-     * lost.
+     * Returns whether a lock's key may have vanished from the store without its holder knowing. If so, releasing a lock
+     * that still seems valid may correctly report that the lock was lost.
      */
     static boolean mayLackKey(Users.Rules rules, User user) {
         return rules.breaksLeases() || user.generation.isOver;

@@ -135,8 +135,8 @@ final class SharingOperations {
     }
 
     /**
-     * Rethrows a semaphore's refusal, unless it is explained by another client using a different number of permits
-     * during the call.
+     * Rethrows an exception from a semaphore, unless the exception is expected. It is expected if, during the call,
+     * another client used the same semaphore with a different total number of permits.
      */
     private static void throwUnlessOthersDiffered(StoreException refusal, User user, int permits, int from) {
         if (refusal.kind() != StoreException.Kind.INVALID
@@ -186,8 +186,9 @@ final class SharingOperations {
     }
 
     /**
-     * Requests a hold asynchronously, and either gives up after a while or uses the hold. The returned future completes
-     * when all of this is done.
+     * Starts to acquire a lock, semaphore or election asynchronously. The attempt is sometimes abandoned after a random
+     * delay. If it succeeds, the client does some work and then releases what it acquired. The returned future
+     * completes when all of this is done.
      */
     private CompletableFuture<?> ask(User user, Calls calls, SplittableRandom random) {
         CompletableFuture<?> request;
@@ -204,7 +205,7 @@ final class SharingOperations {
         }
         if (random.nextInt(3) == 0) {
             boolean cancels = random.nextBoolean();
-            // Most of these cancellations happen while the request is still in flight.
+            // Abandon the request after a short random delay, which usually ends while the request is still in flight.
             user.process.after(Duration.ofNanos(random.nextLong(1L << (20 + random.nextInt(8)))), () -> {
                 var unused = cancels ? request.cancel(false) : request.completeExceptionally(new TimeoutException());
             });
@@ -287,7 +288,11 @@ final class SharingOperations {
         return checkOf(user, SEMAPHORE, shared.floor(SEMAPHORE), shared::onPermit);
     }
 
-    /** Returns a function that checks a hold requested now. {@code floor} is the highest fencing token so far. */
+    /**
+     * Returns a function to apply to a {@code Hold} once it has been acquired. The function wraps the hold in an
+     * {@code AcquiredHold} and passes that to {@code checker}. {@code floor} is the highest fencing token that had been
+     * used when the acquisition began.
+     */
     private static Function<Hold, Holds.AcquiredHold> checkOf(
             User user, String name, long floor, Consumer<Holds.AcquiredHold> checker) {
         return hold -> {

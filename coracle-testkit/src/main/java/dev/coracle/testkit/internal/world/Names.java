@@ -36,7 +36,8 @@ final class Names {
     Names(Wires wires, SimProcess process, Consumer<String> disconnect) {
         this.wires = wires;
         watch = new NameWatch(
-                // As with the real defaults, a name is checked every two election timeouts.
+                // Resolve each name again every two election timeouts, as the real transport does with default
+                // settings.
                 check -> process.after(2 * Timing.ELECTION_NANOS, check),
                 watched -> CompletableFuture.completedFuture(List.of(ipOf(wires.resolve(nameOf(watched))))),
                 watched -> misled.containsKey(nameOf(watched)),

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * connection breaks.
  */
 final class RemoteCalls {
-    /** How long a caller needs to notice that its data does not get through. */
+    /** The simulated connection timeout: the time after which a caller notices that the data it sends is being lost. */
     static final long CONNECT_NANOS = 2_000_000_000L;
 
     /** The type code of the RPC that delivers messages to a group. */
@@ -94,8 +94,8 @@ final class RemoteCalls {
      */
     static @Nullable String otherCluster(Port port, CallRequest request) {
         if (request.clusterId() != 0 && request.clusterId() != port.binding().clusterId()) {
-            // The request names another cluster ID, which may be a hosted group's. The ID implies the cluster kind, so
-            // that needs no check.
+            // The cluster ID is not the port's own, but may belong to a group that runs on this host. If so, accept the
+            // request without checking the cluster kind, because a matching ID implies the right kind.
             return port.handlers().apply(request.clusterId()) == null ? "another cluster" : null;
         }
         Verdict ofKind = port.binding().admission().admitKind(request.clusterKind());
@@ -170,7 +170,10 @@ final class RemoteCalls {
             return new CallRequest(clusterId == 0 ? ownCluster : clusterId, from, kind, Bytes.of(payload), clusterKind);
         }
 
-        /** Opens a connection to a port that has just responded, unless a connection is already open. */
+        /**
+         * Opens a {@code BundleConnection} for later requests to a member that has just responded to a call. Does
+         * nothing if such a connection is already open.
+         */
         void connect(String name, String address, Port port) {
             names.onAnswer(name, address, port);
             BundleConnection existing = connections.get(name);

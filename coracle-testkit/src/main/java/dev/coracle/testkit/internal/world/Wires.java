@@ -18,7 +18,10 @@ interface Wires {
     record Port(
             SimProcess process, World.Binding binding, boolean isHost, LongFunction<@Nullable CallHandler> handlers) {}
 
-    /** Returns the address that a name currently resolves to, which is the name itself unless the name is stale. */
+    /**
+     * Returns the address to which a host name currently resolves. In the simulation, a name normally resolves to the
+     * identical string. The result differs only if the name has a stale DNS entry.
+     */
     String resolve(String name);
 
     /** Returns the open port at an address, or null if there is none. */
@@ -37,6 +40,6 @@ interface Wires {
     /** Returns a random delay, in nanoseconds, for data on the given link. */
     long delay(String from, String to);
 
-    /** Adds a value to the fingerprint of the run. */
+    /** Mixes a value into the hash that identifies this simulation run's sequence of events. */
     void note(long value);
 }

@@ -12,8 +12,9 @@ import java.util.function.LongSupplier;
  */
 final class FrameFiller {
     /**
-     * The duration above which a {@code Thread.yield()} counts as slow if it did not fill a frame. A slow yield
-     * indicates that the CPU was given to unrelated threads.
+     * The time limit for yielding the CPU to threads that may add data to a frame. If yielding takes longer and the
+     * frame is still less than half full, the CPU has probably gone to unrelated threads, and yielding is suspended for
+     * a while.
      */
     private static final long SLOW_YIELD_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -28,7 +29,7 @@ final class FrameFiller {
     /**
      * Yields the CPU repeatedly, for as long as other threads keep queuing data and less than a full frame is queued.
      */
-    @SuppressWarnings("ThreadPriorityCheck") // Only the size of the frame depends on the scheduler.
+    @SuppressWarnings("ThreadPriorityCheck") // Thread.yield() affects only frame sizes, not correctness.
     void await(LongSupplier queuedBytes, long fullBytes) {
         if (!pauseEnd.isExpired()) {
             return;

@@ -15,7 +15,7 @@ public final class LoggedHosts {
     private static final int MAX_HOSTS = 1_000;
     private static final int MAX_REASONS = 16;
 
-    /** The hash codes of the reasons, by host. */
+    /** For each remote host, the hash codes of the warning texts that have already been logged for it. */
     private final Map<String, Set<Integer>> hosts = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
@@ -25,7 +25,10 @@ public final class LoggedHosts {
         }
     };
 
-    /** Returns true if the reason is new for the address's host, and the host has not used up its warnings. */
+    /**
+     * Records a warning about a remote address, and returns whether the warning should be logged. Returns false if the
+     * same reason was already recorded for that host, or if {@code MAX_REASONS} reasons were.
+     */
     public synchronized boolean add(SocketAddress remote, String reason) {
         String host = remote instanceof InetSocketAddress address ? address.getHostString() : remote.toString();
         Set<Integer> reasons = hosts.computeIfAbsent(host, unused -> new HashSet<>());

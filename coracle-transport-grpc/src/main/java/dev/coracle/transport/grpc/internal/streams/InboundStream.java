@@ -268,8 +268,8 @@ public final class InboundStream {
     }
 
     /**
-     * Returns only the messages that are addressed to {@code member}. Other messages can arrive because this host may
-     * have had, or may later get, a member with a different ID in the same group.
+     * Returns only the messages that are addressed to {@code member}. A host's member ID in a group changes when its
+     * replica is replaced, so messages for an earlier or a future member ID can arrive too.
      */
     private static List<Message> onlyFor(long member, List<Message> messages) {
         for (int i = 0; i < messages.size(); i++) {
@@ -283,9 +283,9 @@ public final class InboundStream {
     }
 
     /**
-     * Returns the messages without the {@code ReadIndex} requests that the sender forwarded on behalf of another node,
-     * as followers of older releases do. Dropping them is safe, because the original node retries once it knows the
-     * leader.
+     * Removes the {@code ReadIndex} requests that did not originate from {@code sender}, and returns the remaining
+     * messages. Followers of older releases forward such requests for other nodes. Dropping them is safe, because the
+     * originating node retries once it knows the leader.
      */
     private static List<Message> withoutQuestionsOfOthers(List<Message> messages, long sender) {
         for (int i = 0; i < messages.size(); i++) {
@@ -362,7 +362,7 @@ public final class InboundStream {
                 serial.execute(decode(frame, admitted.node()));
                 return true;
             } catch (CodecException e) {
-                // The decoding error is reported when onFrame gets the frame.
+                // Returning false makes the frame go to onFrame, which decodes it again and reports the error.
                 return false;
             }
         }

@@ -21,7 +21,10 @@ public final class InboundStreams {
         this.admission = admission;
     }
 
-    /** Registers an accepted stream and closes the previous one, which is left over from a broken connection. */
+    /**
+     * Registers a peer's newly accepted stream. Any earlier stream from the same peer is left over from a broken
+     * connection, and is closed.
+     */
     void opened(long node, InboundStream stream) {
         InboundStream older = streams.put(node, stream);
         if (older != null) {
@@ -41,7 +44,10 @@ public final class InboundStreams {
         }
     }
 
-    /** The IP address of a peer that is sending frames to this node now; null if it is not. */
+    /**
+     * Returns the IP address of the given peer if it has a stream open to this node over a frame connection. Returns
+     * null if the peer has no open stream, or uses gRPC.
+     */
     public @Nullable InetAddress sourceOf(long node) {
         InboundStream stream = streams.get(node);
         return stream == null ? null : stream.sourceOfFrames();

@@ -74,7 +74,7 @@ final class Rehearsal {
      *
      * @param withServer whether to test gRPC's server too, since its client may work although its server does not
      */
-    @SuppressWarnings("deprecation") // Netty 4.1 lacks the replacement.
+    @SuppressWarnings("deprecation") // The successor of DefaultEventLoopGroup needs Netty 4.2.
     static void run(boolean withServer, CompletableFuture<Void> outcome) throws IOException {
         EventLoopGroup loop = new DefaultEventLoopGroup(1, DaemonThreads.named("coracle-grpc-check"));
         try {
