@@ -254,8 +254,8 @@ public final class HostClient implements AutoCloseable {
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         KnownShards known = knownShards.get(name);
         if (known != null && known.isDeleted().getAsBoolean()) {
-            // One shard has been deleted, so remove the whole set from the cache, even if the clients of the other
-            // shards have not noticed the deletion yet.
+            // At least one shard of the cached set has been deleted. Remove the whole set from the cache, although the
+            // clients of the other shards may not have noticed the deletion yet.
             forget(name);
         } else if (known != null && known.type().equals(type)) {
             return (Shards<C, R>) known.shards();

@@ -152,7 +152,10 @@ public final class ProtobufWriter {
         }
     }
 
-    /** Returns a writer for the same output that follows a different rule for writing fields with default values. */
+    /**
+     * Returns a writer that writes to the same output as this one, but uses {@code other} to decide whether fields with
+     * default values are written.
+     */
     ProtobufWriter with(Presence other) {
         ProtobufWriter inner = new ProtobufWriter(other, out, lengths);
         inner.next = next;
@@ -165,8 +168,8 @@ public final class ProtobufWriter {
     }
 
     /**
-     * Takes over the measured size and the position of a nested writer that {@link #with} created, once that writer has
-     * finished.
+     * Merges a finished writer that {@link #with} created back into this writer. Adds the bytes that it measured, and
+     * continues from its position in the list of nested message lengths.
      */
     void add(ProtobufWriter inner) {
         size += inner.size;

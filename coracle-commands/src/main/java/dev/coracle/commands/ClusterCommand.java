@@ -181,8 +181,8 @@ public final class ClusterCommand implements Runnable {
                 try {
                     client.backup(out);
                 } catch (IOException e) {
-                    // The cluster may consist of hosts, which refuse the backup request for a standalone member.
-                    // Nothing has been written in that case, so retry with a host client.
+                    // The backup request above works only on standalone members. If the cluster consists of hosts, they
+                    // have refused it before anything was written, so repeat the backup with a HostClient.
                     if (!RunningCluster.areHosts(client) && !Phrase.IS_HOST.isIn(e.getMessage())) {
                         throw e;
                     }

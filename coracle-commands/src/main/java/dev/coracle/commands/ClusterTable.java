@@ -108,9 +108,9 @@ final class ClusterTable {
     }
 
     /**
-     * Returns whether a resource's usage should be printed. The limits for pending events and messages, for timers and
-     * for idempotency keys exist in many groups, so they are printed only if more than 1% is used. All other limits are
-     * always printed.
+     * Returns whether to print how much of a memory limit is used. Many groups have limits for pending events and
+     * messages, for timers and for idempotency keys. To keep the output short, those limits are printed only if more
+     * than 1% is used. All other limits are always printed.
      */
     private static boolean isWorthALine(Usage usage) {
         return usage.usedBytes() > usage.limitBytes() / 100

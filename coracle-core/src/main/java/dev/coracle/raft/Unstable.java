@@ -73,7 +73,8 @@ final class Unstable {
     }
 
     /**
-     * Returns the index of the last unpersisted entry, or else of the unpersisted snapshot, or -1 if there is neither.
+     * Returns the index of the last entry that is not yet durable. If there is no such entry, returns the index of the
+     * snapshot that is not yet durable, or -1 if there is none.
      */
     long lastIndexOrNone() {
         if (size() > 0) {

@@ -143,8 +143,9 @@ public final class JdbcPublisher<T> implements Publisher<T> {
             }
         } catch (SQLException | RuntimeException notRolledBack) {
             suppress(failure, notRolledBack);
-            // The rollback failed, so abort the connection. Otherwise, a later use of the connection could commit half
-            // a batch. With some drivers, even close() commits.
+            // The rollback failed, so the connection may still hold part of the batch uncommitted. Abort the
+            // connection, so that nothing can commit that part later. Closing it is not enough, because some drivers
+            // commit on close().
             try (connection) {
                 connection.abort(Runnable::run);
             } catch (SQLException | RuntimeException notClosed) {

@@ -88,8 +88,8 @@ final class ClusterHealth {
         if (working < majority) {
             return critical("Too few working voters", detail + " Requests may fail.");
         }
-        // If the leader reports that fewer failures can be tolerated, use its number, because the leader also accounts
-        // for joint configurations and slow voters.
+        // The leader also reports how many voter failures the cluster can tolerate. Use the lower of the two numbers,
+        // because only the leader takes joint configurations and slow voters into account.
         int byLeader = leader.vitals().toleratedFailures();
         int spare = byLeader < 0 ? working - majority : Math.min(working - majority, byLeader);
         String survives = survives(spare);

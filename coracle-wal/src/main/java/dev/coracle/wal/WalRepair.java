@@ -16,7 +16,7 @@ import java.util.List;
 public final class WalRepair {
     private static final String LOCK = "lock";
 
-    /** The name of the file that holds a Coracle node's identity. */
+    /** The name of the file in a data directory that records the node's ID and its cluster. */
     private static final String IDENTITY = "cluster";
 
     /** The parts of a data directory that may be links or mount points. */

@@ -17,7 +17,7 @@ import org.openjdk.jmh.results.ScalarResult;
  * busy machine. It excludes the garbage collector's threads.
  */
 public final class ProcessorTime implements InternalProfiler {
-    /** The label of this profiler's result. */
+    /** The name under which JMH reports the measured CPU time per operation. */
     static final String RESULT = "processor.time.norm";
 
     private static final String WORKER = "jmh-worker";

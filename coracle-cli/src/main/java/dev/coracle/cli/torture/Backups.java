@@ -81,8 +81,8 @@ final class Backups implements AutoCloseable {
     }
 
     /**
-     * Tells the backup thread to stop. The thread first continues until it has verified at least one backup that
-     * contains acknowledged writes.
+     * Asks the thread that takes backups to stop. The thread does not stop until it has verified at least one backup
+     * that contains acknowledged writes.
      */
     void finish() {
         finishing.countDown();

@@ -227,7 +227,9 @@ public final class Demo implements Callable<Integer> {
         process.start(process == first ? List.of() : List.of("--peer-addr", first.raftAddress()));
     }
 
-    /** Waits until a process responds and knows a leader. Returns false if the process exits instead. */
+    /**
+     * Waits until a member process responds to requests and reports a leader. Returns false if the process exits first.
+     */
     private boolean isReady(MemstoreProcess process) throws InterruptedException, DemoFailedException {
         await(
                 "member " + process.number() + " starts",

@@ -19,8 +19,9 @@ public interface BackupHostGateway {
     CatalogueState readCatalogue() throws IOException;
 
     /**
-     * Returns null if a majority of the hosts has confirmed every read of the catalogue so far. Otherwise the backup
-     * may be missing groups, and this method returns a consumer for warnings about them.
+     * Tells whether the list of groups for this backup may be incomplete. Returns null if the list is complete, because
+     * a majority of the hosts has confirmed every read of the catalogue so far. If the list may be incomplete, returns
+     * a consumer to which warnings about missing groups are passed.
      */
     default @Nullable Consumer<String> doubts() {
         return null;

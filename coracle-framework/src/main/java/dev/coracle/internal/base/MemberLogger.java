@@ -22,8 +22,8 @@ public record MemberLogger(String group) {
     }
 
     /**
-     * Logs a warning that something is slow. A hosted replica logs it only at debug level, because one slow host would
-     * cause the same warning in all its groups.
+     * Logs a warning that something is slow. For a replica on a multi-group host, the message is logged at debug level
+     * instead. One slow host would otherwise log the same warning for each of its groups.
      */
     public void delay(String text) {
         if (group.isEmpty()) {

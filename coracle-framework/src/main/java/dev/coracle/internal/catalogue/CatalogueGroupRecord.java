@@ -70,14 +70,17 @@ public record CatalogueGroupRecord(
     }
 
     /**
-     * Returns the restore information of the given replica if the group was restored or recovered from that replica,
-     * and null otherwise.
+     * Returns {@code seed} if the given replica is the one from which the group was restored or recovered. Returns null
+     * for any other replica.
      */
     public @Nullable RestoreSourceReplica seedOf(CatalogueReplicaRecord replica) {
         return seed != null && seed.key() == replica.key() ? seed : null;
     }
 
-    /** Returns whether a host has a replica of this group, or will get one as soon as it becomes a voter. */
+    /**
+     * Returns whether the given host has, or should have, a replica of this group. The result is always true for a
+     * group that runs on every voting host.
+     */
     public boolean concerns(long host) {
         return assignment == null || replicaOn(host) != null;
     }
@@ -144,8 +147,9 @@ public record CatalogueGroupRecord(
     }
 
     /**
-     * Replaces member IDs in a message with host IDs, like {@link CatalogueReplicaRecord#namingHosts}. Also replaces this group's
-     * member IDs where they appear as bare numbers, for example in a list.
+     * Rewrites a message for operators, replacing this group's member IDs with the IDs of the members' hosts. In
+     * addition to what {@link CatalogueReplicaRecord#namingHosts} replaces, this method also replaces member IDs that
+     * appear as plain numbers, as in a list.
      */
     public String namingHosts(String text) {
         String named = CatalogueReplicaRecord.namingHosts(text);

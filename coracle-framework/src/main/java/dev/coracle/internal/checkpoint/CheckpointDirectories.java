@@ -36,8 +36,8 @@ public final class CheckpointDirectories implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
-     * Matches the names of checkpoint directories, including temporary names and the names that a storage engine
-     * derives from them.
+     * Matches the name of a checkpoint directory, and captures its log index in hex. The pattern also matches temporary
+     * directories, including those that a storage engine creates next to them under a derived name.
      */
     private static final Pattern OWN_NAME = Pattern.compile("([0-9a-f]{16})-.+");
 
@@ -58,7 +58,10 @@ public final class CheckpointDirectories implements AutoCloseable {
     /** The action to run after old snapshots have been purged. Accessed only by the snapshot writer thread. */
     private Runnable afterPurge = () -> {};
 
-    /** Tests whether replacing the given checkpoint with a new one would free disk space. */
+    /**
+     * Tests whether a new checkpoint of the current state would take less disk space than the given existing
+     * checkpoint.
+     */
     private volatile Predicate<Checkpoint> wasteful = checkpoint -> false;
 
     private final AtomicBoolean demandForRoom = new AtomicBoolean();
@@ -104,8 +107,8 @@ public final class CheckpointDirectories implements AutoCloseable {
             synchronized (CheckpointDirectories.this) {
                 requireOpen();
                 if (disk.exists(target.tree().root())) {
-                    // Repair the existing directory in place instead of replacing it, because a .snap file may refer to
-                    // it.
+                    // A directory for this checkpoint already exists, and a .snap file may refer to it. It must
+                    // therefore not disappear even briefly, so repair it in place from the new files.
                     mend(target, new Checkpoint(temporary, list));
                 } else {
                     disk.rename(temporary.root(), target.tree().root());
@@ -229,7 +232,8 @@ public final class CheckpointDirectories implements AutoCloseable {
     }
 
     /**
-     * Sets the action to run when old snapshots are purged, which happens after the log has recorded a newer snapshot.
+     * Sets the action to run each time that old snapshots have been deleted. They are deleted after a newer snapshot
+     * has been recorded in the log.
      */
     void afterNextPurge(Runnable action) {
         afterPurge = action;

@@ -19,7 +19,10 @@ import java.io.SequenceInputStream;
 final class RestoredLogSender implements RestoredLogSummary.Snapshots, GroupBackupFormat.EntrySink {
     private static final int PIECE_BYTES = 256 << 10;
 
-    /** Sends one request to the host and waits until it has succeeded. */
+    /**
+     * The connection over which the upload is sent. Its {@code send} method blocks until the host has confirmed the
+     * request.
+     */
     interface Line {
         void send(ByteWriter request) throws IOException;
     }

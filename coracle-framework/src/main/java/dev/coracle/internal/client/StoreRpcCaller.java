@@ -42,7 +42,10 @@ public final class StoreRpcCaller implements Caller {
         newHostCaller = () -> callers.apply(ClusterKindMatcher.HOST);
     }
 
-    /** Sets the cluster binding that determines whether calls go to standalone members or to hosts. */
+    /**
+     * Sets the object that records which cluster the client has found. Once a cluster is found, that object tells
+     * whether to call standalone members or hosts.
+     */
     void follow(ClientClusterBinding binding) {
         cluster = binding;
     }

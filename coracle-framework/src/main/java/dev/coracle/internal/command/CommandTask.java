@@ -66,8 +66,8 @@ public abstract class CommandTask<R extends @Nullable Object> implements LeaderT
             reply.done((R) applied.result());
         } else if (outcome instanceof ClientSessionTable.Outcome.Refused refused) {
             Failure failure = ReplyCallbacks.failure(refused.kind(), refused.text());
-            // Any other refusal by the session proves that no attempt was applied. An expired session does not, because
-            // it has no record of earlier attempts.
+            // A refusal by the client's session normally proves that no attempt of this command was applied.
+            // SESSION_EXPIRED is the exception, because an expired session no longer has a record of earlier attempts.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
                 SessionCommandCallback.refuse(reply, failure);
             } else {

@@ -65,20 +65,20 @@ public record ClusterIdentityFile(
         String kind,
         Founding founding) {
     /**
-     * Records how the cluster was bootstrapped, as evidence that no older release has ever run in it. With this
-     * evidence, the cluster can raise its required format level without an operator's confirmation. An older release
-     * erases the evidence automatically, because it drops unknown keys when it rewrites the cluster file.
+     * Records how the cluster was bootstrapped. The record proves that no older release has ever run in the cluster, so
+     * the cluster may raise its required format level without an operator's confirmation. If an older release does run,
+     * it erases the record, because it drops unknown keys when it rewrites the cluster file.
      *
-     * @param founders the number of initial members, or 0 if this node was not one of them or a release below format
-     *     level 8 has written the file
+     * @param founders the number of initial members. It is 0 if this node was not one of them, or if a release below
+     *     format level 8 has written the file
      * @param level the lowest format level of any release that has written the file
      */
     public record Founding(int founders, int level) {
         public static final Founding NONE = of(0);
 
         /**
-         * Returns the record for a cluster with the given number of initial members that was bootstrapped by a release
-         * of format level 8. This is the default, because those releases do not store their level.
+         * Returns a record with the given number of initial members and format level 8. Level 8 is the default because
+         * releases at that level did not write their level to the cluster file.
          */
         public static Founding of(int founders) {
             return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());

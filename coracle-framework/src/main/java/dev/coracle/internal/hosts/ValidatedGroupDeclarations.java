@@ -51,13 +51,16 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
 
     private boolean hasEffects;
 
-    /** The missing types that {@link #planFor} has already warned about. Used only on the root group's worker. */
+    /**
+     * The names of the group types that the catalogue uses but this host does not know, and for which {@link #planFor}
+     * has already logged a warning. Used only on the root group's worker.
+     */
     private final Set<String> missingTypes = new HashSet<>();
 
     /**
-     * Validates a host's declarations.
+     * Validates the groups and group types that the application has declared on a host.
      *
-     * @param newReplica creates a replica's settings from its type and its group's name
+     * @param newReplica creates the settings of a replica, given its group type and the group's name
      */
     ValidatedGroupDeclarations(
             GroupDeclarations declarations,
@@ -116,7 +119,10 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
         return new ReplicaStartSettings(type, () -> newReplica.apply(type, group));
     }
 
-    /** Returns the declarations in the form in which the catalogue records them. */
+    /**
+     * Returns this host's group declarations, converted to the form in which the cluster's catalogue of groups stores
+     * them.
+     */
     List<GroupDeclaration> entries() {
         return List.copyOf(entries);
     }
@@ -161,7 +167,10 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
         return null;
     }
 
-    /** Returns a description of how a declaration contradicts the catalogue, or null if none does. */
+    /**
+     * Compares this host's group declarations with the cluster's catalogue of groups. Returns a description of the
+     * first contradiction, or null if there is none.
+     */
     @Nullable
     String conflict(CatalogueState state) {
         return entries.stream()
@@ -172,8 +181,8 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
     }
 
     /**
-     * Checks that no type's codecs would misread the data directory, and returns the schema files by type name. Called
-     * once.
+     * Checks for each group type that its codecs are compatible with the schemas with which the data directory was
+     * written. Returns the schema files by type name. Called once.
      */
     Map<String, CodecSchemaFile> checkShapes(Disk disk, DataDirectory directory)
             throws StartException, StorageException {

@@ -174,8 +174,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     }
 
     /**
-     * Binds the Raft port. The data directory's random ID is used as a dummy cluster ID, so that the transport refuses
-     * calls from every real cluster.
+     * Opens the Raft port. This process has no cluster ID yet, so it uses the data directory's random ID in its place.
+     * That ID matches no real cluster, so the transport refuses all calls that are addressed to one.
      */
     private Network bind(long incarnation) throws StartException {
         try {

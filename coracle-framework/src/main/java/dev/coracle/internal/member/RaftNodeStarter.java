@@ -27,8 +27,8 @@ import java.util.function.BooleanSupplier;
 /** Starts a member's Raft node, and reports whether the start has succeeded. */
 public final class RaftNodeStarter {
     /**
-     * The maximum number of attempts to start an election on a member that should become the first leader. Ten attempts
-     * are made per tick.
+     * The maximum number of times that a member that should become the cluster's first leader tries to start an
+     * election. The attempts are a tenth of a tick apart.
      */
     private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
 
@@ -110,8 +110,8 @@ public final class RaftNodeStarter {
     }
 
     /**
-     * Starts an election without waiting for the election timeout. Retries, since the core refuses to campaign until
-     * the membership is applied.
+     * Starts an election without waiting for the election timeout. The attempt is repeated, because the Raft core
+     * refuses to start an election until this member has applied the entries that define the membership.
      */
     private void campaign(int attemptsLeft) {
         RaftNode running = node.get();
@@ -144,7 +144,7 @@ public final class RaftNodeStarter {
         requireRunning();
     }
 
-    /** Throws an exception with the stop reason if the node has stopped during startup. */
+    /** Throws an exception if the node has stopped during startup. The exception describes why the node stopped. */
     public void requireRunning() throws StartException, StorageException {
         requireRunning(lifecycle);
     }
@@ -153,8 +153,8 @@ public final class RaftNodeStarter {
     public static void requireRunning(MemberLifecycle lifecycle) throws StartException, StorageException {
         StopReason reason = lifecycle.stopReason();
         if (reason == null || reason.kind() == StopReason.Kind.REMOVED) {
-            // Do not fail the start just because the member was removed while it was down, even if the member learns
-            // this during the start.
+            // The member is running, or it has stopped because it learned that it was removed from the cluster. A
+            // removal does not count as a failed start.
             return;
         }
         if (reason.cause() instanceof RestoreException failure) {

@@ -58,8 +58,8 @@ final class NewVoterQuorumCheck {
     private final Reply<List<Long>> reply;
 
     /**
-     * The maximum time to wait for the voters to reach a log index. The limit also ensures that a voter that passes the
-     * check has responded recently.
+     * The maximum time to wait for the voters to reach a log index. Limiting the wait also keeps the evidence fresh: a
+     * voter that passes the check has responded within this time.
      */
     private final long maxWaitNanos;
 
@@ -70,8 +70,8 @@ final class NewVoterQuorumCheck {
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
     /**
-     * The voters that have applied the check's empty test entry. Also includes voters whose version is too old to
-     * confirm this.
+     * The voters that have confirmed that they have applied the empty log entry that this check proposes as a test.
+     * Voters whose version cannot send such a confirmation are included too.
      */
     private final Set<Long> applied = ConcurrentHashMap.newKeySet();
 
@@ -79,8 +79,8 @@ final class NewVoterQuorumCheck {
     private final List<Long> joiners;
 
     /**
-     * The joining nodes that are exempt from the check, because they do not store any log entries until their join
-     * request has completed.
+     * The joining nodes that need not prove that they are up to date. These nodes store no log entries until their join
+     * request has completed, so they could never pass the check.
      */
     private final Set<Long> exemptJoiners = ConcurrentHashMap.newKeySet();
 
@@ -91,8 +91,8 @@ final class NewVoterQuorumCheck {
     private long barrierAppliedNanos;
 
     /**
-     * Whether the current poll of the voters' progress is the last one, because the time for waiting had already
-     * expired when the poll began.
+     * Whether the current poll of the voters' progress is the last one. That is the case if the wait had already timed
+     * out when the poll began.
      */
     private boolean lastPoll;
 

@@ -265,7 +265,8 @@ public final class RaftifyLeaderProxy {
                 if (failure != null) {
                     reply.failed(failure);
                 } else if (member == node.id()) {
-                    // Do not wait for the local log, because a removed member may never see its own removal there.
+                    // This member has removed itself. Report success without waiting for the removal to appear in the
+                    // local log, because the leader may stop replicating to a removed member before that.
                     reply.done(VoidResult.DONE);
                 } else {
                     awaitMembers(

@@ -107,8 +107,9 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     @Override
     public void configure(NodeConfig.Builder config) {
         ClusterIdentityFile file = directory.member();
-        // Disable checkQuorum, as raftify does by default. With checkQuorum, members that have a leader ignore vote
-        // requests, so a lagging raftify node would campaign in ever higher terms and never rejoin.
+        // Disable checkQuorum, which is also raftify's default. With checkQuorum, a member ignores vote requests while
+        // it has a leader. A lagging raftify node would then get no response, would start elections in ever higher
+        // terms, and would never rejoin.
         config.initialConfiguration(format.initialConfiguration(file.firstMembers()))
                 .checkQuorum(false)
                 .shareCommit(true);

@@ -21,8 +21,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the application's reads on the local member's state machine, and the waits that are built on reads, such as
- * waiting for a leader. Thread-safe.
+ * Runs the application's reads on the local member's state machine. Also implements the methods that use a read in
+ * order to wait for something, such as for a leader to be elected. Thread-safe.
  */
 public final class LocalReadService<S> {
     /**
@@ -93,8 +93,8 @@ public final class LocalReadService<S> {
     }
 
     /**
-     * Starts a read, waiting first for the Raft node to start if necessary. An initial member starts its node only
-     * after the other initial members have confirmed its ID.
+     * Starts a read. If the Raft node is not running yet, waits for it until the deadline. That can happen on one of
+     * the cluster's initial members, which starts its node only after the other initial members have confirmed its ID.
      */
     private void start(ReadRequest request, long deadlineNanos, Reply<Long> reply) {
         RaftNode running = node.get();

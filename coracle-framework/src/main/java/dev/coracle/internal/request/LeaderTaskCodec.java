@@ -52,8 +52,9 @@ public final class LeaderTaskCodec {
     private static final byte REFUSED_BY_LOG = 1;
 
     /**
-     * The value of a request's {@code relayed} byte that asks a follower to forward the request, and also to include
-     * the leader's ID in its response. The values 0 and 1 mean no forwarding and plain forwarding.
+     * One of the three values of a request's {@code relayed} byte. With 0, a follower does not forward the request to
+     * the leader. With 1, it does. With this value, it forwards the request and also adds the leader's ID to the
+     * response.
      */
     private static final int NAMING_RELAY = 2;
 
@@ -97,7 +98,8 @@ public final class LeaderTaskCodec {
     }
 
     /**
-     * A leader's response together with the leader's ID, as a follower passes it back to the client of a hosted group.
+     * The response that a follower returns to a hosted group's client after forwarding the client's request. It
+     * consists of the leader's ID and the leader's own encoded response.
      */
     public record Relayed(long leader, byte[] reply) {
         public byte[] encode() {
@@ -143,7 +145,8 @@ public final class LeaderTaskCodec {
                 return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
             e.log(new MemberLogger(group).named("a request succeeded, but its result cannot be encoded"));
-            // Do not report a query's outcome as unknown, because the caller would then retry it until the deadline.
+            // For a query, report RESULT_GONE rather than UNKNOWN. The caller retries a query with an unknown outcome
+            // until its deadline, and every retry would fail in the same way.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
             return failure(ReplyCallbacks.failure(
                     kind, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));

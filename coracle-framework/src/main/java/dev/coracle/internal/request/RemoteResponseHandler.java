@@ -22,7 +22,8 @@ public abstract class RemoteResponseHandler implements BiConsumer<byte @Nullable
     /**
      * Creates a handler for one call.
      *
-     * @param elsewhere the executor that handles a response that arrived before {@link #expect} was called
+     * @param elsewhere runs {@code onReply} if the response has already arrived when {@link #expect} is called, so that
+     *     it does not run on the calling thread
      */
     protected RemoteResponseHandler(Executor elsewhere) {
         this.elsewhere = elsewhere;

@@ -32,9 +32,9 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final int MARGIN_DIVISOR = 20;
 
     /**
-     * The maximum number of retries for a command that the leader's validation refuses after an earlier attempt ended
-     * with an unknown outcome. The retries try to learn whether that earlier attempt was applied, and take about two
-     * seconds in total.
+     * The maximum number of retries in one special case: an attempt of a command has an unknown outcome, and the leader
+     * then refuses the next attempts before logging them. Only an attempt that reaches the log can reveal whether the
+     * first one was applied. The retries take about two seconds in total.
      */
     private static final int MAX_REFUSALS = 10;
 
@@ -176,7 +176,8 @@ public final class RetryingRequest<T extends @Nullable Object>
         try {
             response = LeaderTaskCodec.read(bytes, task, written);
         } catch (Throwable e) {
-            // Handle even an Error from the codec here, because nothing else would complete the request.
+            // Decoding failed. Fail the request even if the codec threw an Error, because the request would otherwise
+            // never complete.
             if (route.overruns().exit(this)) {
                 String text =
                         "the request succeeded, but its result cannot be decoded: " + ApplicationCodeGuard.describe(e);
@@ -272,7 +273,8 @@ public final class RetryingRequest<T extends @Nullable Object>
                 tryTimeoutNanos = route.firstTryNanos();
             }
             lastUnknown = failure;
-            // Double the timeout per attempt. The leader may just be slow, and frequent retries would slow it further.
+            // Double the timeout for the next attempt. The leader may just be slow, and frequent retries would slow it
+            // further.
             tryTimeoutNanos = tryTimeoutNanos > Long.MAX_VALUE / 2 ? Long.MAX_VALUE : 2 * tryTimeoutNanos;
         }
         lastFailure = failure;
@@ -299,8 +301,9 @@ public final class RetryingRequest<T extends @Nullable Object>
             // Retry if a remote node has stopped, but not if the local member or client has.
             case STOPPED -> !route.hasStopped();
             case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
-            // Retry only if an earlier attempt has an unknown outcome, which a retry can resolve, or if this attempt
-            // failed because its own timeout expired.
+            // The leader is overloaded or out of disk space, which normally fails the request. Retry in two cases only:
+            // an earlier attempt has an unknown outcome that a retry can resolve, or this attempt has reached its own
+            // timeout.
             case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
             // Retry a refused command only if an earlier attempt has an unknown outcome. The refusal may be temporary,
             // and a retry that reaches the log reveals whether the earlier attempt was applied. Never retry a refused
@@ -324,7 +327,10 @@ public final class RetryingRequest<T extends @Nullable Object>
         parked = true;
     }
 
-    /** Takes ownership of the parked request. Returns true for exactly one caller each time the request is parked. */
+    /**
+     * Ends the wait for a retry, and returns whether the request was waiting. If several threads call this
+     * concurrently, exactly one gets true. That thread must retry or fail the request.
+     */
     private synchronized boolean maybeClaim() {
         boolean claimed = parked;
         parked = false;

@@ -47,7 +47,7 @@ public final class ClientSessionTable {
      */
     public static final int OVERHEAD_BYTES = 64;
 
-    /** The estimated heap usage of a session beyond the bytes that count toward {@link #MAX_BYTES}. */
+    /** The estimated heap usage of each session in addition to the bytes that are counted toward {@link #MAX_BYTES}. */
     private static final int UNCOUNTED_BYTES = 192;
 
     private static final int VERSION = 1;
@@ -192,8 +192,8 @@ public final class ClientSessionTable {
     }
 
     /**
-     * Returns the least recently used sessions, as many as are needed for their estimated heap usage to reach
-     * {@code heapBytes}.
+     * Returns the least recently used sessions that together use at least {@code heapBytes} of heap, by estimate.
+     * Returns all sessions if together they use less.
      */
     public List<SessionId> oldest(long heapBytes) {
         List<SessionId> found = new ArrayList<>();
@@ -216,7 +216,7 @@ public final class ClientSessionTable {
         return sessions.size() > 1 && bytes + unknownSizes * MAX_RESULT_BYTES > MAX_BYTES;
     }
 
-    /** Opens a session with the entry at {@code index}. */
+    /** Opens a session and returns its ID. {@code index} is the index of the log entry that requested the session. */
     SessionId open(long index, long nonce) {
         Session session = new Session(new SessionId(index, nonce));
         sessions.put(index, session);

@@ -10,9 +10,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Records the entries that a member skips, as empty files named {@code skip.CLUSTER-INDEX} in its data directory. The
- * {@code skipEntry} setting alone is not enough in two cases. A recovery gives the cluster a new ID, so the setting no
- * longer matches. A backup of a stopped member does not see the settings at all. Older versions ignore the files.
+ * Records which log entries a member skips instead of applying. Each is recorded as an empty file named
+ * {@code skip.CLUSTER-INDEX} in the data directory. Older versions ignore these files.
+ *
+ * <p>The operator selects the entries with the {@code skipEntry} setting, but two cases need the files too. First, the
+ * setting includes the cluster ID, and so no longer matches once a recovery has given the cluster a new ID. Second, a
+ * backup of a stopped member has no access to the member's settings.
  */
 public record SkippedEntryFiles(Disk disk, Path directory) {
     private static final Pattern NAME = Pattern.compile("skip\\.(0|[1-9a-f][0-9a-f]{0,15})-([1-9]\\d{0,17})");
@@ -23,8 +26,8 @@ public record SkippedEntryFiles(Disk disk, Path directory) {
     }
 
     /**
-     * Updates the files at startup to match the entries that are configured to be skipped. If the cluster was recovered
-     * from an earlier one, the files for the earlier cluster's committed entries are kept.
+     * Creates and deletes {@code skip.*} files at startup, so that they match the {@code configured} entries. A file
+     * with a different cluster ID dates from before a recovery, and is kept if its entry is committed.
      *
      * @param commit the log's commit index
      */

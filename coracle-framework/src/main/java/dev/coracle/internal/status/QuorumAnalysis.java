@@ -103,8 +103,9 @@ final class QuorumAnalysis {
     }
 
     /**
-     * Describes the data that this group would lose permanently if the given member's files were lost, or returns null
-     * if it would lose none. Used for groups that cannot block a restart; see {@link #exemption}.
+     * Describes what this group would lose permanently if the given member's files were lost, or returns null if it
+     * would lose nothing. This check is used for the groups that {@link #exemption} excludes from the normal check of
+     * whether the member may restart.
      */
     @Nullable
     String lossRefusal(long id) {
@@ -134,8 +135,8 @@ final class QuorumAnalysis {
     }
 
     /**
-     * Returns whether a voter may be storing log entries, or is about to. A voter that sent no report is assumed to
-     * store entries unless the leader cannot reach it either.
+     * Returns whether a voter may be able to store log entries, now or soon. A voter that sent no status report is
+     * assumed to be able to, unless the leader cannot reach it either or no replica knows a leader.
      */
     private boolean mayStore(long id) {
         ReplicaReport replica = replicas.get(id);

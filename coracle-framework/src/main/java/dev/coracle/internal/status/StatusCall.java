@@ -179,7 +179,7 @@ public final class StatusCall {
         for (int i = in.count("warnings", Integer.BYTES); i > 0; i--) {
             warnings.add(in.text("warning"));
         }
-        // The replies of older versions end here.
+        // Older versions send none of the following fields, so each has a default.
         String unreadyReason = "";
         Vitals vitals = Vitals.UNKNOWN;
         if (in.hasMore()) {

@@ -51,8 +51,9 @@ public final class ClusterStateVerifier {
     private final long clusterId;
     private final long deadlineNanos;
     /**
-     * The timeout for each intermediate step of a verification, such as committing the marker entry or waiting for an
-     * unresponsive member. It is shorter than the overall timeout, so that time remains for the later steps.
+     * The timeout for each single step of a verification. Such steps include committing the marker entry, the log entry
+     * at which all members compute their digests, and waiting for an unresponsive member. The value is shorter than the
+     * overall timeout, so that time remains for the later steps.
      */
     private final long patienceNanos;
     /** Identifies this verification. The value only needs to differ from those of other verifications. */
@@ -181,8 +182,8 @@ public final class ClusterStateVerifier {
     }
 
     /**
-     * Tells each member that a verification is about to append its marker entry to the log. Then waits, at most until
-     * {@code untilNanos}, for the members to finish any snapshots in progress.
+     * Tells each member that a verification is about to begin. Then waits until no member is writing a snapshot, or
+     * until {@code untilNanos}, and passes the members' responses to {@code next}.
      */
     private void prepare(List<Member> members, long untilNanos, Consumer<Map<Long, StateDigestResponse>> next) {
         askAll(members, member -> ask(member, true).exceptionally(ClusterStateVerifier::failure), prepared -> {
@@ -233,7 +234,10 @@ public final class ClusterStateVerifier {
         }
     }
 
-    /** Polls a member again after a delay, or completes {@code result} with {@code otherwise} if the time is up. */
+    /**
+     * Asks a member for its state digest again after a delay. If the wait for this member has timed out, completes
+     * {@code result} with the fallback response {@code otherwise} instead.
+     */
     private void poll(
             Member member,
             StateDigestResponse otherwise,

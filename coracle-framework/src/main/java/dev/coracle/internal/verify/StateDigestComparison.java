@@ -12,8 +12,9 @@ final class StateDigestComparison {
     private StateDigestComparison() {}
 
     static Verification of(Map<Long, StateDigestResponse> replies) {
-        // Compare the digests at the lowest reported index. Indexes can differ if a retry appended the marker entry
-        // twice, and a member missed the first entry because it installed a snapshot.
+        // Each member computes its digest when it applies the verification's marker entry, and reports that entry's
+        // index. Compare only the digests with the lowest index. A member can report a higher one if a retry appended
+        // the marker twice, and the member skipped the first copy by installing a snapshot.
         long index = replies.values().stream()
                 .filter(reply -> reply.stage() == StateDigestResponse.Stage.DONE)
                 .mapToLong(StateDigestResponse::index)

@@ -39,8 +39,9 @@ public final class MemberVersions implements GroupVersions {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
-     * The number of election timeouts between polls for versions. Polling is needed because followers may not be
-     * connected to each other, and so would not notice a restart.
+     * The interval at which the other members are asked for their versions, in election timeouts. A member's version
+     * can change when it restarts. Polling is needed because two followers may have no connection to each other, and so
+     * would not notice each other's restart.
      */
     private static final int ELECTION_TIMEOUTS_PER_POLL = 3;
 

@@ -93,8 +93,8 @@ public final class VersionCall {
     }
 
     /**
-     * Returns the timeout of one call. It is at most half the request timeout, which leaves time to report the
-     * unresponsive nodes.
+     * Returns the timeout of one call to a node. It is at most half the timeout of the request that needs the versions.
+     * That request can then still fail with an error that names the unresponsive nodes.
      */
     private long timeoutNanos() {
         return Math.min(GroupAddressBook.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);
@@ -119,9 +119,9 @@ public final class VersionCall {
     }
 
     /**
-     * Determines whether a node that does not support the version call runs format level 1 or 2, by sending it an
-     * {@code IDENTIFY_JOINER} call. A level 1 node reports that call as unknown. A level 2 node either responds, or
-     * refuses it for a different reason.
+     * Determines the format level of a node that is too old to support the version call. Such a node has level 1 or 2.
+     * This method sends it an {@code IDENTIFY_JOINER} call, which only level 2 supports. The node has level 1 if it
+     * refuses the call as unknown, and level 2 if it gives any other response.
      */
     private CompletableFuture<Answer> askReleased(String address) {
         return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 /** Runs the work of a host's groups on its {@link HostPools}. */
 final class PooledWorkerFactory implements World.Pools {
     /**
-     * How long a replica's shutdown may wait for a pooled thread before it gets a dedicated one. A shutdown runs the
-     * application's callbacks, which may wait for other shutdowns and so occupy the whole pool.
+     * How long the shutdown of a replica may wait for a thread of the shared pool. After this time it runs on a new,
+     * dedicated thread. The pool can be exhausted, because shutdowns run application callbacks that may block until
+     * other shutdowns have finished.
      */
     private static final long STOP_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -108,8 +109,8 @@ final class PooledWorkerFactory implements World.Pools {
         @Override
         public void runToEnd(String name, Runnable task) {
             if (reserved) {
-                // The root group stops on a dedicated thread, because it waits for all other groups to stop, and must
-                // keep the process alive until the log is closed.
+                // This is the root group, whose shutdown gets a dedicated thread. That shutdown waits for all other
+                // groups to stop, and its thread must keep the JVM alive until the log is closed.
                 unshared.runToEnd(name, task);
                 return;
             }
@@ -126,7 +127,8 @@ final class PooledWorkerFactory implements World.Pools {
                 timer.repeat(() -> unshared.runToEnd(name, once), STOP_PATIENCE_NANOS);
                 pools.execute(Kind.SLOW, once);
             } catch (OutOfMemoryError e) {
-                // The task could not be started. Rethrow, so that the caller runs it on its own thread.
+                // No thread could be obtained for the task. Rethrow, so that the caller runs the task on the calling
+                // thread.
                 timer.close();
                 throw e;
             }

@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
 public final class EntitiesRaceCommand implements Callable<Integer> {
     private static final int MAX_ACCOUNTS = 1_000_000;
 
-    /** The measurements that this command offers. */
+    /** The benchmarks that this command can run. */
     public enum Part {
         DEPOSITS,
         SCALE

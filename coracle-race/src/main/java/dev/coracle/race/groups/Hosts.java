@@ -64,7 +64,10 @@ final class Hosts implements AutoCloseable {
         }
     }
 
-    /** Waits until a process knows a leader of every group, other than the host {@code deadId}. */
+    /**
+     * Waits until the given process knows a leader for every group, and none of those leaders is on the host
+     * {@code deadId}.
+     */
     void awaitLeaders(int process, long deadId) throws InterruptedException, TrialException {
         processes.get(process).ask(HostProcess.Verb.AWAIT_LEADERS + " " + deadId, Duration.ZERO);
     }
@@ -109,7 +112,7 @@ final class Hosts implements AutoCloseable {
         processes.get(process).process().destroyForcibly();
     }
 
-    /** Starts a killed process again, with its files. */
+    /** Restarts a killed process with its existing data files. */
     void restart(int process) throws IOException, InterruptedException, TrialException {
         processes.get(process).process().waitFor();
         processes.set(process, trials.start(commands.get(process)));

@@ -171,8 +171,8 @@ final class Environment {
         try {
             node.store(hardState, entries, snapshot);
         } catch (CommandException refused) {
-            // A real node would stop here. As in etcd's test runner, this node continues, although it lacks data that
-            // its Raft core believes is stored.
+            // The write failed. A real node would stop, but this one keeps running, as in etcd's test runner. It now
+            // lacks data that its Raft core believes to be stored, so its invariants can no longer be checked.
             plausible = false;
             throw refused;
         }
@@ -272,7 +272,10 @@ final class Environment {
         }
     }
 
-    /** Runs one round of each kind of pending work, and returns whether there was any. */
+    /**
+     * Lets each of the given nodes handle its {@code Ready}, its incoming messages and its queued storage work once.
+     * Returns whether there was anything to do.
+     */
     private boolean stabilizeOnce(List<ScriptNode> chosen) throws CommandException {
         boolean any = false;
         for (ScriptNode node : chosen) {
@@ -368,7 +371,7 @@ final class Environment {
         }
     }
 
-    /** Sends the newest snapshot of a node, whether the receiver needs it or not. */
+    /** Sends the newest snapshot of node {@code from} to node {@code to}, even if {@code to} does not need it. */
     void sendSnapshot(ScriptNode from, ScriptNode to) {
         plausible &= from != to;
         long term = from.raft.status().hardState().term();

@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs a script, which is a text file of commands with their expected outputs. The first quorum or configuration-change
- * command selects the script's language; without one, the script uses the cluster language. Runs are independent and
- * deterministic.
+ * Runs a script, which is a text file of commands with their expected outputs. Runs are independent and deterministic.
+ *
+ * <p>There are three sets of commands: for quorums, for configuration changes, and for whole clusters. The first
+ * command that belongs to one of the first two sets selects that set for the script. If there is no such command, the
+ * script uses the cluster commands.
  */
 public final class ScriptRunner {
     private static final long MAX_FILE_SIZE = 16 << 20;
@@ -20,9 +22,9 @@ public final class ScriptRunner {
     private ScriptRunner() {}
 
     /**
-     * Runs a file up to the first difference.
+     * Runs a script file. Stops at the first command whose output differs from the expected output.
      *
-     * @throws IOException if it cannot be read
+     * @throws IOException if the file cannot be read
      */
     public static ScriptResult run(Path file) throws IOException {
         if (Files.size(file) > MAX_FILE_SIZE) {

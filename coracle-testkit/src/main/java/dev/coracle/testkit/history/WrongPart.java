@@ -64,8 +64,8 @@ public final class WrongPart<I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the time at which this non-linearizable part of the history begins. Operations that ended by this time
-     * count as already applied when the part begins.
+     * Returns the time at which this non-linearizable part of the history begins. The effects of operations that had
+     * ended by then belong to the part's initial state.
      */
     long since() {
         return since;

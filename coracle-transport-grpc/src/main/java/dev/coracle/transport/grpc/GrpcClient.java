@@ -28,8 +28,8 @@ public final class GrpcClient implements AutoCloseable {
     private final long clusterId;
 
     /**
-     * Limits how many of the host's in-flight requests may come from this client. Null unless this client belongs to
-     * one of a host's Raft groups.
+     * The part of a host's limit on in-flight requests that this client may use. Null unless this client belongs to one
+     * of the Raft groups on a multi-group host.
      */
     private final @Nullable RequestShare share;
 

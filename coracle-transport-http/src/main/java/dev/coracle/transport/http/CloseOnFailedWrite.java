@@ -15,8 +15,9 @@ final class CloseOnFailedWrite extends ChannelOutboundHandlerAdapter {
     private CloseOnFailedWrite() {}
 
     /**
-     * Installs one instance of this handler at each end of a channel's pipeline, which must already contain all other
-     * handlers. The two instances detect both an encoder's failure and a failed write of one of the encoder's buffers.
+     * Adds one instance of this handler at each end of a channel's pipeline. All other handlers must have been added
+     * before. The instance at the application's end detects a failure of an encoder. The instance at the socket's end
+     * detects a failed write of any buffer that an encoder produces.
      */
     static void guard(Channel channel) {
         channel.pipeline().addFirst(new CloseOnFailedWrite()).addLast(new CloseOnFailedWrite());

@@ -114,8 +114,8 @@ final class Opening {
     }
 
     /**
-     * Replays the journal's entries into the groups' logs, and returns the
-     * {@linkplain Journal#weight estimated heap size} of their records.
+     * Replays the entries of the shared journal into the individual groups' logs. Returns the
+     * {@linkplain Journal#weight estimated heap size} of the replayed records.
      */
     private long replay(WalLogStore wal, long first, long last) throws StorageException {
         long weight = 0;
@@ -142,7 +142,8 @@ final class Opening {
      */
     private void tidy(EntryFiles files) throws StorageException {
         try {
-            // An earlier start may have created the directory, and failed before it synced the parent.
+            // Create the directories durably even if they exist. An earlier start may have created one and then failed
+            // before it synced the parent directory.
             disk.createDurably(layout.directory());
             disk.createDurably(groupsDirectory);
         } catch (IOException e) {

@@ -33,7 +33,7 @@ public final class EntityValueCodec<T extends @Nullable Object> {
         checksum = Arrays.hashCode(shape);
     }
 
-    /** Returns the name of this codec in error messages and in the stored schemas. */
+    /** Returns the name that identifies this codec in error messages and in the stored schemas. */
     public String role() {
         return role;
     }

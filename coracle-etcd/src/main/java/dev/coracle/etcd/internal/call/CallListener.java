@@ -30,8 +30,9 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
     private boolean released;
 
     /**
-     * Whether a tick (the periodic timeout check) is already queued on the event loop. Timeouts are counted in ticks,
-     * so ticks that piled up behind a busy event loop would make a healthy client time out.
+     * Whether the periodic timeout check, called a tick, is already queued on the event loop. At most one tick may be
+     * queued. Timeouts are counted in ticks, so a backlog of ticks that ran in quick succession would make a healthy
+     * client time out.
      */
     private volatile boolean tickScheduled;
 

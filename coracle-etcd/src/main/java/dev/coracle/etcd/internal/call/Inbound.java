@@ -27,8 +27,9 @@ final class Inbound extends Http2FrameListenerDecorator {
     private static final int FRAME_OVERHEAD_BYTES = 160;
 
     /**
-     * The maximum number of HTTP/2 streams without an active call. A stream outlives its call until the client has read
-     * the status and closed its side.
+     * The maximum number of open HTTP/2 streams on one connection whose gRPC call is not active. Such streams exist
+     * because a stream stays open after its call has ended, until the client has read the final status and closed its
+     * side.
      */
     private static final int MAX_STREAMS_WITHOUT_CALL = 1024;
 
@@ -47,8 +48,8 @@ final class Inbound extends Http2FrameListenerDecorator {
         super(handler.decoder().frameListener());
         this.handler = handler;
         this.connection = connection;
-        // Discard consumed bytes after each read. Otherwise the buffer that joins split frames grows with every
-        // consecutive read.
+        // Make Netty discard consumed bytes after each socket read. Otherwise the buffer in which Netty reassembles
+        // partly received frames keeps growing for as long as data arrives.
         handler.setDiscardAfterReads(1);
         key = handler.connection().newKey();
     }
@@ -131,8 +132,9 @@ final class Inbound extends Http2FrameListenerDecorator {
         private long frameBytes;
 
         /**
-         * The size that the stream's outbound flow-control window would have if no data had been sent since the last
-         * call of {@link #hasSentMore}. If the actual window is smaller, data has been sent.
+         * The size of the stream's outbound flow-control window at the last call of {@link #hasSentMore}, plus any
+         * increases since then. Sending shrinks the actual window, so a difference from this value shows that data has
+         * been sent.
          */
         private long untouchedWindow;
 

@@ -70,8 +70,9 @@ final class Http1Connection extends ChannelDuplexHandler {
     private boolean closing;
 
     /**
-     * The number of ticks for which the connection has been idle, has been discarding a refused request, or has had a
-     * request waiting.
+     * How long the connection has been in its current waiting state, in ticks of about a second. The state is one of
+     * three: idle, discarding the rest of a refused request, or holding a pipelined request until the previous response
+     * is complete.
      */
     private int ticks;
 

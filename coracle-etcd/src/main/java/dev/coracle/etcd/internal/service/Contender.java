@@ -95,8 +95,8 @@ final class Contender {
         call.whenEnded(() -> {
             endWaits();
             won.completeExceptionally(canceled());
-            // Keep the key during a shutdown, because the client may continue waiting on another member, as it would
-            // after a crash.
+            // Remove a failed call's key from the lock's queue, unless this member is shutting down. In that case the
+            // client may retry on another member and should keep its place in the queue, as it would after a crash.
             if (won.isCompletedExceptionally() && !backend.isClosing()) {
                 backend.requests().scheduler().whenDone(enqueued, () -> {
                     if (!enqueued.isCompletedExceptionally()) {
@@ -225,8 +225,8 @@ final class Contender {
     }
 
     /**
-     * Completes this call when no other key is ahead of its key in the queue. The call acquires the lock or leadership
-     * if its key still exists, and fails otherwise.
+     * Completes this call. Called once no other key is ahead of the call's key in the queue. The call acquires the lock
+     * or the leadership if its key still exists, and fails if the key has been deleted.
      */
     private void decide(Parsers.LeaderKey place, StoreState state) {
         if (!hasKey(state, place)) {

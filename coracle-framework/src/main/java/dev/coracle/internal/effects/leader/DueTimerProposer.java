@@ -21,8 +21,8 @@ public final class DueTimerProposer {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The longest timer name that a {@code FireTimer} entry carries. A longer name might not fit into an entry, so that
-     * timer is fired by a nameless {@code Fire} entry.
+     * The maximum length of a timer's name in a {@code FireTimer} log entry. A longer name might make the entry too
+     * large. A timer with a longer name is fired by a {@code Fire} entry instead, which contains no name.
      */
     private static final int MAX_NAME_BYTES = 1024;
 

@@ -19,14 +19,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EffectMemoryLimits implements AutoCloseable {
     /**
-     * The name under which the memory {@link Usage} of received messages is reported, for a
-     * {@code DecidingStateMachine} that stores them until it handles them.
+     * The name of the {@link Usage} that reports the memory of received but unprocessed messages. Only a
+     * {@code DecidingStateMachine} stores such messages.
      */
     public static final String RECEIVED = "received messages";
 
     /**
-     * The number of bytes that a group may always use for each limited category, such as timers, even if the host's
-     * shared budget is exhausted. Below this size, the group does not need to lock that budget.
+     * The number of bytes that a group may always use in each category that has a limit, such as timers. This applies
+     * even if the memory budget that the host's groups share is exhausted. A group that uses less does not need to take
+     * the shared budget's lock.
      */
     private static final long GUARANTEED_BYTES = 64 << 10;
 
@@ -34,8 +35,8 @@ public final class EffectMemoryLimits implements AutoCloseable {
     private static final long UNKNOWN_HEAP_BYTES = 512 << 20;
 
     /**
-     * The share of a host's memory budget that one category, such as a group's timers, has taken. The share is adjusted
-     * in steps as the usage changes.
+     * The amount that one category of a group's memory, such as its timers, has taken from the budget that the host's
+     * groups share. The amount is updated only when the usage has changed by at least {@code STEP_BYTES}.
      */
     private static final class Charge {
         final ByteBudget.Share share;
@@ -243,8 +244,8 @@ public final class EffectMemoryLimits implements AutoCloseable {
     }
 
     /**
-     * Returns the lowest memory limit among the categories, such as timers or idempotency keys, that this group has
-     * ever used.
+     * Returns the lowest of this group's memory limits. Only the limits of categories that the group has ever used,
+     * such as timers or idempotency keys, are considered.
      */
     long lowestLimitBytes() {
         long lowest = Math.min(
@@ -254,8 +255,9 @@ public final class EffectMemoryLimits implements AutoCloseable {
     }
 
     /**
-     * Returns the highest ratio of usage to limit among undelivered events and messages, timers, and received messages.
-     * Idempotency keys are excluded, because their limit refuses only commands with a new key.
+     * Returns how close the group is to a memory limit, as the highest ratio of usage to limit. Three categories are
+     * considered: undelivered events and messages, timers, and received messages. Idempotency keys are not, because
+     * reaching their limit blocks only commands that have a new key.
      */
     double fill() {
         return Math.max(Math.max(backlog.fill(), timers.fill()), received.fill());

@@ -49,7 +49,7 @@ public record EffectProposer(RaftNodeHolder node, MemberTiming timing, EntryTime
         }
     }
 
-    /** Logs an empty entry, and succeeds when this member has applied it. */
+    /** Proposes an empty log entry, and completes {@code reply} once this member has applied that entry. */
     void barrier(Reply<Long> reply) {
         RaftNode running = node.get();
         if (running == null) {

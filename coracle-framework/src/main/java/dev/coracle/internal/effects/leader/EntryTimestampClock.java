@@ -61,7 +61,10 @@ public final class EntryTimestampClock {
      */
     private final Set<Waiting> waiting = new LinkedHashSet<>();
 
-    /** True until the last waiting entry has been proposed, so that no new entry overtakes a waiting one. */
+    /**
+     * Whether earlier log entries are still waiting for a timestamp or are just being proposed. While this is true, new
+     * entries must wait too, so that entries are proposed in order.
+     */
     private volatile boolean holding;
 
     private volatile Lead lead = new Lead(RawNode.NONE, 0);
@@ -168,8 +171,8 @@ public final class EntryTimestampClock {
     }
 
     /**
-     * Returns the current time for use in status reports and error messages. Unlike {@link #nowMillis}, it follows a
-     * jump of the wall clock immediately.
+     * Returns the current wall-clock time for use in status reports and error messages. If the wall clock jumps, the
+     * result jumps immediately too, whereas {@link #nowMillis} ignores the jump at first.
      */
     long estimateMillis() {
         long calendarMillis = timing.clock().timeMillis();

@@ -32,7 +32,7 @@ public final class OutboxDispatcher {
      * confirmation.
      */
     private static final class Progress {
-        /** The newest effect that the receiver has confirmed. */
+        /** The ID of the last event or message whose delivery the receiver has confirmed. */
         EffectId confirmed = EffectId.NONE;
 
         /** Whether a batch is in flight, or the backoff after a failed batch is still running. */
@@ -134,9 +134,9 @@ public final class OutboxDispatcher {
     private void onFailure(EffectState.Batch batch, Progress progress, Failure failure, Runnable again) {
         OutboxAddress address = batch.address();
         if (address.kind() == OutboxAddress.Kind.TOPIC) {
-            // After the first failure, halve the batch, in case the receiver limits its request size. After further
-            // failures, send one event at a time, so that an operator can tell which event fails: the oldest pending
-            // one.
+            // Shrink the next batch. After the first failure, halve it, in case the receiver limits the request size.
+            // After further failures, send only the oldest pending event, so that an operator can tell which event is
+            // failing.
             progress.batchBytes = progress.pauseNanos == 0 ? bytesOf(batch) / 2 : 1;
         }
         String problem = MessagePayload.shortened(

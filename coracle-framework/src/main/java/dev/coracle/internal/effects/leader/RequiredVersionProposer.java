@@ -149,8 +149,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * In a new cluster, tries to raise the required format level to the one that its initial members started with. Then
-     * runs {@code next}, whether or not that succeeded.
+     * If the cluster is new, tries to raise its required format level to the level that all its initial members ran
+     * from the start. Then runs {@code next}, whether or not the level was raised.
      */
     void raiseIfNew(Runnable next) {
         if (awaitsOperator || gate.required().covers(CompatibilityVersion.RECORDED_EFFECTS)) {

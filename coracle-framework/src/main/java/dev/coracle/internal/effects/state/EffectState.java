@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * while application code runs. The public methods may be called from any thread.
  */
 public final class EffectState {
-    /** The reason that a group gives for refusing commands before its deletion. */
+    /** The error message with which a group refuses commands while it is being deleted. */
     public static final String CLOSED = "the group is being deleted";
 
     private static final int FIRST_VERSION = 1;
@@ -80,10 +80,13 @@ public final class EffectState {
         }
     }
 
-    /** A summary of a non-empty outbox. */
+    /** Describes the undelivered events or messages in one outbox. Created only for outboxes that are not empty. */
     public record Pending(OutboxAddress address, int count, long bytes, PendingEffect oldest, EffectId newest) {}
 
-    /** The counters for an {@code EffectsStatus}. A time is {@link Long#MAX_VALUE} if there is no timer or no key. */
+    /**
+     * The counters that an {@code EffectsStatus} reports. {@code firstTimerMillis} is {@link Long#MAX_VALUE} if there
+     * are no timers, and so is {@code firstExpiryMillis} if there are no idempotency keys.
+     */
     public record Counts(
             int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned, long refusedTimers) {}
 
@@ -107,8 +110,8 @@ public final class EffectState {
     long returned;
 
     /**
-     * Whether this group may have returned messages to their sender because their recipient was deleted. The flag is
-     * not replicated, so after a snapshot is restored it is only an estimate.
+     * Whether this group may have given up on messages because their recipient was deleted. Such messages are returned
+     * to the sender. The flag is not stored in snapshots, so its value after restoring one is only an estimate.
      */
     volatile boolean mayHaveAbandoned;
 
@@ -305,7 +308,10 @@ public final class EffectState {
                         items);
     }
 
-    /** Returns the names of the message recipients whose number of shards this group has recorded. */
+    /**
+     * Returns the names of the message recipients that this group has resolved. A recipient is resolved once the log
+     * records whether it is a single group or a set of shards, and how many shards it has.
+     */
     public synchronized List<String> recipients() {
         return List.copyOf(outboxes.recipients().keySet());
     }
@@ -323,7 +329,10 @@ public final class EffectState {
         return names;
     }
 
-    /** Returns the record of which group a recipient name refers to, or null if that name has not been resolved yet. */
+    /**
+     * Returns the stored binding from a message recipient's name to the actual group with that name, or null if this
+     * group has not looked up the name yet.
+     */
     public synchronized @Nullable RecipientNameBinding bindingOf(String recipient) {
         return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
     }
@@ -393,12 +402,18 @@ public final class EffectState {
         return key != null && key.timeMillis() > nowMillis;
     }
 
-    /** Returns the receipt for the last message that this group has received from a sender. */
+    /**
+     * Returns an acknowledgment for the given sending group. It contains the ID of the last message that this group has
+     * received from that sender.
+     */
     public synchronized DeliveryReceipt receiptFor(long sender) {
         return new DeliveryReceipt(received.getOrDefault(sender, EffectId.NONE), marks.current());
     }
 
-    /** Returns the result of {@code reader} if this member has applied the given index, and null otherwise. */
+    /**
+     * Calls {@code reader} under this object's lock and returns its result, provided that this member has applied the
+     * log entry at {@code index}. Returns null if it has not.
+     */
     public synchronized <T> @Nullable T ifApplied(long index, Supplier<T> reader) {
         return appliedIndex >= index ? reader.get() : null;
     }
@@ -412,8 +427,8 @@ public final class EffectState {
     }
 
     /**
-     * Returns the index of the last log entry that belongs in the consistent backup with the given number. See
-     * {@link BackupBarriers#lastIndexBefore}.
+     * Returns the index of this group's last log entry that belongs in the cluster-wide backup with sequence number
+     * {@code mark}. See {@link BackupBarriers#lastIndexBefore}.
      */
     public synchronized OptionalLong lastIndexBefore(long mark) {
         return marks.lastIndexBefore(mark);

@@ -11,8 +11,8 @@ public record OutboxAddress(Kind kind, String name) implements Comparable<Outbox
         /** The messages to a group. */
         GROUP,
         /**
-         * The messages to a recipient, until the log records whether the recipient is a group or a set of shards, and
-         * how many shards it has.
+         * The messages to a recipient that has not been looked up yet. They stay in this outbox until the log records
+         * whether the recipient is a single group or a set of shards, and how many shards it has.
          */
         UNRESOLVED;
 

@@ -47,8 +47,8 @@ final class GroupOutboxDrainer {
     private final Map<String, String> problems = new TreeMap<>();
 
     /**
-     * The groups that cannot be told to refuse new input, because their leaders run an older version (format level 7).
-     * Their pending effects are only monitored.
+     * The groups that keep accepting input during the deletion, because their leaders run format level 7, which has no
+     * request for refusing input. This class can only watch their pending events, messages and timers.
      */
     private final Set<String> notClosed = new HashSet<>();
 
@@ -77,9 +77,10 @@ final class GroupOutboxDrainer {
     }
 
     /**
-     * Waits for the groups to deliver their pending effects, for up to half of the time until the deadline, and then
-     * runs {@code next}. If delivery is still making progress at that point, fails the reply instead, so that the
-     * caller can retry without losing effects.
+     * Waits for the groups to deliver their pending events and messages, and then runs {@code next}, which deletes the
+     * groups. The wait uses at most half of the time until the deadline. If delivery is still in progress after that,
+     * {@code reply} fails and {@code next} does not run. The caller can then repeat the deletion without losing
+     * anything.
      */
     void run(Reply<?> reply, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
@@ -107,8 +108,9 @@ final class GroupOutboxDrainer {
     }
 
     /**
-     * Waits until the groups have delivered their effects, and all messages that recipients refused have been returned
-     * to their senders. Returned messages must be awaited because handling one may produce further effects.
+     * Waits until the groups have delivered their pending events and messages. Also waits until recipients have
+     * returned the messages that they refused, because a sender that handles a returned message may emit further events
+     * and messages.
      */
     private void awaitEffectsAndReturns(long endNanos, long pauseNanos, Runnable next) {
         poll(
@@ -200,8 +202,8 @@ final class GroupOutboxDrainer {
     }
 
     /**
-     * Returns whether effects are still being delivered to a working receiver. A receiver that has not accepted any
-     * batch is ignored, because it may be hanging and must not prevent the deletion.
+     * Returns whether the groups are still delivering events or messages to a receiver that works. A receiver that has
+     * not accepted anything yet does not count. It may be hanging, and would then block the deletion forever.
      */
     private boolean areLeaving() {
         return statuses.entrySet().stream()

@@ -41,7 +41,10 @@ public final class MessageGapMonitor {
     private int searchesLeft;
     private int pause;
 
-    /** Incremented at each restore, to end the chain of searches that an earlier restore started. */
+    /**
+     * A counter that is incremented whenever a group is restored. Each restore starts a series of repeated searches,
+     * and a series ends when it sees that the counter has changed.
+     */
     private long generation;
 
     MessageGapMonitor(
@@ -107,8 +110,9 @@ public final class MessageGapMonitor {
     }
 
     /**
-     * Searches for message gaps if this host leads the root group. The search is repeated while a gap exists, because
-     * only the sending group's leader remembers the gap, and a new leader must be told again.
+     * Searches for message gaps if this host leads the root group, and schedules another search while any gap exists.
+     * The search must be repeated because a gap is remembered only by the sending group's current leader. If that
+     * leader changes, the new leader learns of the gap from the next search.
      */
     private void searchIfLeading(long own) {
         if (own != generation) {

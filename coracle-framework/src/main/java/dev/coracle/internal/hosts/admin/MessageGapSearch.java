@@ -119,8 +119,9 @@ final class MessageGapSearch {
     }
 
     /**
-     * Returns the requests that tell each sender to accept a message gap and continue delivery. The list of gaps is
-     * cleared, and each gap is added again when its request succeeds.
+     * Returns one request per message gap, which tells the sending group to accept the gap and resume delivery. Clears
+     * {@code gaps}, and adds each gap back when its request succeeds, so that the set ends up with the accepted gaps
+     * only.
      */
     private List<GroupLeaderTaskSender.Request<EffectsStatus>> acceptances() {
         List<Gap> found = List.copyOf(gaps);

@@ -4,7 +4,7 @@ import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.version.CommandVersionGate;
 
 /**
- * The components of a host's own client for one group.
+ * The components with which a host sends requests to one group as a client.
  *
  * @param nonce a random number that becomes part of the client's session IDs. It need not be unique, because each
  *     session ID also contains a log index.

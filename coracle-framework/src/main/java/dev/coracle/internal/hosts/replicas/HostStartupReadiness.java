@@ -30,8 +30,8 @@ final class HostStartupReadiness {
     private final long patienceNanos;
 
     /**
-     * Returns a group's status on each of its other hosts, by group name. The status is empty if the host has not
-     * responded.
+     * Maps a group's name to the statuses that the group's other hosts report for their replicas. An element is empty
+     * if its host has not responded.
      */
     private final Function<String, List<Optional<GroupStatus>>> otherReplicas;
 
@@ -63,8 +63,9 @@ final class HostStartupReadiness {
     }
 
     /**
-     * Restarts the timers that detect stalled replicas. Called while the host itself is unready, because its replicas
-     * may then lack a leader even though their groups are healthy.
+     * Restarts the timers that detect stalled replicas. Called while the host as a whole is not working properly. Its
+     * replicas may then have no leader although their groups are healthy, so this time must not count as a stall of
+     * those groups.
      */
     synchronized void onHostUnready() {
         stalls.clear();

@@ -170,8 +170,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Reports to the catalogue when this host's replicas of deleted groups have stopped. A replica that has not run
-     * since this host started is reported immediately.
+     * For each deleted group that had a replica on this host, tells the catalogue once that replica has stopped. If the
+     * replica has not run since this host started, the report is sent immediately.
      */
     private void reportDrops(DeletedGroupRecords deletions, Map<Long, CompletableFuture<List<Long>>> downs) {
         Set<Long> awaited = new HashSet<>();

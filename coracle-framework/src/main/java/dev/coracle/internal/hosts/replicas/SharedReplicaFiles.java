@@ -62,8 +62,8 @@ public final class SharedReplicaFiles {
     private CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
     /**
-     * The keys of the replicas whose files are being read by backups. A key appears once per backup. Guarded by the
-     * list itself, like {@link #dropLater}.
+     * The storage keys of the replicas whose files a backup is reading. If several backups read one replica, its key
+     * appears once for each. This list is the lock for itself and for {@link #dropLater}.
      */
     private final List<Long> kept = new ArrayList<>();
 
@@ -144,7 +144,10 @@ public final class SharedReplicaFiles {
         return storage.openLog(key);
     }
 
-    /** Returns the snapshot store for a log from {@link #openNewLog}. It also accepts a streamed checkpoint. */
+    /**
+     * Returns the snapshot store that belongs to a log opened with {@link #openNewLog}. The store accepts ordinary
+     * snapshots, and also checkpoints that are written to it as one byte stream.
+     */
     public SnapshotStore newSnapshots(long key) throws StorageException {
         return CheckpointSnapshotStore.forStreams(new CheckpointDirectories(disk, storage.snapshotFiles(key)));
     }
@@ -165,8 +168,8 @@ public final class SharedReplicaFiles {
             }
             return Optional.empty();
         } catch (StorageException | IOException e) {
-            // Keep only the first sentence. The rest is advice for a standalone member, such as to start with an empty
-            // directory.
+            // Keep only the first sentence of the error message. The rest is advice that applies only to a standalone
+            // member, such as restarting with an empty directory.
             return Optional.of(String.valueOf(e.getMessage()).split("\\. ", 2)[0]);
         }
     }
@@ -249,7 +252,9 @@ public final class SharedReplicaFiles {
         }
     }
 
-    /** Returns the commit index and last index of a replica's log, or zeros once the host has stopped. */
+    /**
+     * Returns the commit index and the last index of a replica's log. Both are 0 if the host's storage has been closed.
+     */
     HostStorage.Extent extent(long key) {
         try {
             return storage.extent(key);

@@ -54,7 +54,10 @@ public final class HostPlacementInfoCollector {
     /** The time of the last failed call, for each host that has not responded since. */
     private final Map<Long, Long> silentNanos = new HashMap<>();
 
-    /** The unresponsive hosts that are being probed in the background. */
+    /**
+     * The IDs of the unresponsive hosts to which a request is in flight, only to find out whether they are back.
+     * Nothing waits for these requests.
+     */
     private final Set<Long> probed = new HashSet<>();
 
     private final Set<Long> older = new HashSet<>();
@@ -116,9 +119,10 @@ public final class HostPlacementInfoCollector {
     }
 
     /**
-     * Collects the profiles of all hosts, and passes them to {@code next} on the worker.
+     * Collects the {@code HostPlacementInfo} of all hosts, and passes the result to {@code next} on the root group's
+     * worker.
      *
-     * @param refine whether the hosts should take snapshots of their replicas, so that later profiles have more exact
+     * @param refine whether the hosts should take snapshots of their replicas, so that later results have more exact
      *     size estimates
      */
     void ask(boolean refine, Consumer<HostPlacementInfoSet> next) {

@@ -55,8 +55,8 @@ public final class HostPlacementServices {
     private final List<HostedMembershipProtocol> protocols = new CopyOnWriteArrayList<>();
 
     /**
-     * The last catalogue state that the host has acted on, or null during log replay. Used only on the root group's
-     * worker.
+     * The last catalogue state that this host has processed. It is null while the root group is still replaying its log
+     * at startup. Used only on the root group's worker.
      */
     private @Nullable CatalogueState state;
 
@@ -187,7 +187,10 @@ public final class HostPlacementServices {
         return mover;
     }
 
-    /** Returns a future that completes when the host that this host replaces, if any, has been removed. */
+    /**
+     * Returns a future for the case that this host joined the cluster as a replacement for another host. The future
+     * completes when that other host, if there is one, has been removed from the cluster.
+     */
     public CompletableFuture<VoidResult> replacedHostRemoved() {
         return succession.done();
     }
@@ -258,7 +261,10 @@ public final class HostPlacementServices {
         return new HostedMembershipPolicy(catalogue, row.name(), row.clusterId());
     }
 
-    /** Creates a replica's membership protocol, which receives catalogue changes until the replica stops. */
+    /**
+     * Creates the object that keeps one replica's group membership in line with the catalogue. The object is notified
+     * of catalogue changes until the replica stops.
+     */
     public HostedMembershipProtocol protocol(
             CatalogueGroupRecord row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
         HostedMembershipProtocol protocol = new HostedMembershipProtocol(

@@ -19,7 +19,10 @@ final class PlacementLogger {
 
     private PlacementLogger() {}
 
-    /** Logs a placement step. Called on the host that proposed the step, since only that host knows the reason. */
+    /**
+     * Writes a log message for a planned change of a group's hosts, such as the start or the reversal of a move. Called
+     * on the host that proposed the change, because only that host knows the reason.
+     */
     static void onStep(Rearrange.Step step, HostPlacementInfoSet answers, String reason) {
         CatalogueGroupRecord row = step.expected();
         List<Long> hosts = step.layout().hosts();
@@ -42,8 +45,9 @@ final class PlacementLogger {
     }
 
     /**
-     * Logs a creation, a deletion or the end of a move. Called on the root group's leader for each changed row. A shard
-     * set is logged once, for its first shard.
+     * Writes a log message if a group was created or deleted, or if a move of one of its replicas has ended. The root
+     * group's leader calls this for each changed catalogue record. The creation or deletion of a set of shards is
+     * logged only once, for the first shard.
      */
     static void onChange(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row, Duration ageOfMove) {
         if (old != null && (row == null || row.id() != old.id()) && isFirst(old)) {

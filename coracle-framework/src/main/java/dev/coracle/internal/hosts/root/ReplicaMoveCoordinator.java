@@ -77,7 +77,10 @@ public final class ReplicaMoveCoordinator {
 
     private boolean started;
 
-    /** Whether a planning round is in progress. If the catalogue changes meanwhile, {@link #outdated} is set. */
+    /**
+     * Whether this host is currently planning replica moves or proposing the plan. If the catalogue changes during that
+     * time, {@link #outdated} is set, so that planning runs again.
+     */
     private boolean busy;
 
     private boolean outdated;
@@ -238,7 +241,10 @@ public final class ReplicaMoveCoordinator {
         endRound();
     }
 
-    /** Ends the round after a short delay, so that changes to several groups share the next round. Thread-safe. */
+    /**
+     * Allows the next planning run after a short delay. The delay lets one run handle the changes of several groups.
+     * Thread-safe.
+     */
     private void endRound() {
         worker.schedule(
                 () -> {

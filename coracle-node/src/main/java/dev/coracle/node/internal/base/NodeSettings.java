@@ -60,15 +60,19 @@ public final class NodeSettings implements Cloneable {
     public int catchUpEntries = 5_000;
     public long logCacheBytes = 32 << 20;
 
-    /** The size to which the log cache shrinks once its entries have been applied here and stored by all followers. */
+    /**
+     * The maximum size of the cached log entries that are no longer needed, because this node has applied them and all
+     * followers have stored them.
+     */
     public long usedLogCacheBytes = 2 << 20;
 
     /** The memory budgets that this node shares with the other nodes of its host, or null if it shares none. */
     public @Nullable Budgets budgets;
 
     /**
-     * The phase of the node's ticks, as a fraction of the tick length. Each tick occurs this long after a multiple of
-     * the tick length on the clock. If null, ticks are counted from the node's start.
+     * The offset of this node's ticks, as a fraction of the tick interval. For example, with 0.25 each tick occurs a
+     * quarter of an interval after the clock has passed a multiple of the interval. If null, ticks are timed from the
+     * node's start.
      */
     public @Nullable Double tickPhase;
 

@@ -62,9 +62,9 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     abstract void dispatch();
 
     /**
-     * Sets a condition under which waking a worker does not immediately wake a pool thread. A caller can then wake many
-     * workers and dispatch them together. Otherwise a pool thread would wake up, preempt the caller and go back to
-     * sleep for each of them.
+     * Sets a condition under which waking an agent only queues the agent, without waking a pool thread. A caller can
+     * then wake many agents, and afterward wake a thread once with {@link #dispatchReady}. This avoids that a pool
+     * thread wakes up, preempts the caller and goes back to sleep once per agent.
      *
      * @param condition must return true only on a thread that will soon call {@link #dispatchReady}
      */
@@ -156,9 +156,9 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     }
 
     /**
-     * Returns a worker to the pool after it has run. Depending on its state, the worker is removed, queued again, or
-     * put to sleep. The caller must hold the lock, and must ensure that some thread then checks the ready queue and the
-     * timers.
+     * Returns an agent to the pool after it has run. The agent is removed if it has finished, is queued again if it has
+     * more work, and otherwise sleeps. The caller must hold the lock, and must ensure that some thread then checks the
+     * ready queue and the timers.
      */
     final void settle(Handle handle) {
         handle.runner = null;
@@ -213,7 +213,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
             try {
                 LOGGER.error("an error handler failed on {}", cause, failure);
             } catch (Throwable ignored) {
-                // The heap is too full even for logging. The thread must still go on running the other agents.
+                // Even logging failed, probably because the heap is full. Ignore that, because this thread must keep
+                // running the other agents.
             }
         }
     }
@@ -293,8 +294,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
 
         /**
-         * Calls {@code doWork} until it finds nothing to do, a millisecond has passed, or it was called {@code maxCalls}
-         * times. Never throws.
+         * Runs the agent by calling its {@code doWork} method repeatedly. Stops when the agent has no more work, after
+         * a millisecond, or after {@code maxCalls} calls. Never throws.
          */
         void turn(int maxCalls) {
             try {
@@ -321,8 +322,9 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         }
 
         /**
-         * Returns the time until this worker's next periodic wake-up. Wake-ups are aligned to multiples of
-         * {@code maxSleepNanos}, so that workers with the same period are run with a single thread wake-up.
+         * Returns the time until this agent's next periodic wake-up. Wake-ups are aligned to multiples of
+         * {@code maxSleepNanos}. Agents with the same period thus become ready together, and one thread wake-up serves
+         * them all.
          */
         private long untilPoll(long now) {
             return maxSleepNanos >= FOREVER_NANOS ? FOREVER_NANOS : maxSleepNanos - Math.floorMod(now, maxSleepNanos);

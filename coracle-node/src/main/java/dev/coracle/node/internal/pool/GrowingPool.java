@@ -86,7 +86,10 @@ public final class GrowingPool extends AgentPool {
     /** The idle worker threads. The most recently idle thread is at the end, and is woken first. */
     private final List<Worker> idle;
 
-    /** The number of workers that were started or woken for a ready agent, and have not checked the ready queue yet. */
+    /**
+     * The number of worker threads that have been started or woken to run a queued agent, but have not looked at the
+     * ready queue yet.
+     */
     private int arriving;
 
     /**
@@ -147,7 +150,7 @@ public final class GrowingPool extends AgentPool {
         this.lookedNanos = clock.nanoTime();
     }
 
-    /** Runs a task once, and logs what it throws. */
+    /** Schedules a task to run once on a pool thread. An exception from the task is logged. */
     public Handle execute(Runnable task) {
         Handle handle = new Handle(new Task(task), FOREVER_NANOS, cause -> LOGGER.error("a task failed", cause));
         handle.finish();
@@ -184,7 +187,9 @@ public final class GrowingPool extends AgentPool {
         }
     }
 
-    /** Wakes at most one worker. That worker wakes others if it cannot drain the ready queue quickly. */
+    /**
+     * Wakes at most one worker thread. That thread wakes further threads if it cannot empty the ready queue quickly.
+     */
     @Override
     void dispatch() {
         if (idle.isEmpty()) {
@@ -352,8 +357,8 @@ public final class GrowingPool extends AgentPool {
     }
 
     /**
-     * Checks whether the pool can shrink, because it has more unblocked threads than its base number and has not grown
-     * recently.
+     * Returns whether a worker thread may exit. That requires that the pool has not grown recently, and that it has
+     * more than {@code baseThreads} threads that are not blocked.
      */
     private boolean hasSurplus(long now) {
         if (workers.size() <= baseThreads || now - grewNanos < keepAliveNanos) {
@@ -424,7 +429,9 @@ public final class GrowingPool extends AgentPool {
         private @Nullable Handle taken;
         private long takenNanos;
 
-        /** Whether other agents were ready when this worker took its current agent. */
+        /**
+         * Whether more agents were waiting in the ready queue when this thread took its current agent from that queue.
+         */
         private boolean othersWait;
 
         /**
@@ -436,7 +443,10 @@ public final class GrowingPool extends AgentPool {
         /** The number of periodic checks that have found this thread running its current agent. */
         private int looks;
 
-        /** Whether the monitoring thread has sampled this thread's state for the current periodic check. */
+        /**
+         * Whether the monitoring thread has already tested, in its current periodic check, whether this thread is
+         * blocked.
+         */
         private boolean examined = true;
 
         /**
@@ -472,8 +482,9 @@ public final class GrowingPool extends AgentPool {
         }
 
         /**
-         * Checks whether this thread counts as blocked for the purpose of growing the pool. It must have been blocked
-         * at the last check, and must either be stuck in one long run or have been blocked frequently.
+         * Returns whether this thread counts as blocked when the pool decides whether to add a thread. Two conditions
+         * must hold. The thread was blocked at the last periodic check. In addition, it has been running one agent for
+         * a long time, or it was blocked at many recent checks.
          */
         boolean isWaiting() {
             return (history & 1) != 0 && (looks >= LONG_LOOKS || oftenWaits());

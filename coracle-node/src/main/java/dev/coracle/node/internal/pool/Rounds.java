@@ -24,8 +24,8 @@ public final class Rounds extends AgentPool implements Agent {
     private static final long BUSY_NANOS = 10_000_000;
 
     /**
-     * The minimum interval from the start of a round with many workers to the start of the next round. The pause lets
-     * more workers become ready and share one disk sync.
+     * The minimum time between the start of a round that runs many agents and the start of the next round. During the
+     * pause more agents become ready, and can then share one disk sync.
      */
     static final long PACE_NANOS = 1_500_000;
 
@@ -73,9 +73,10 @@ public final class Rounds extends AgentPool implements Agent {
     private long resumeNanos;
 
     /**
-     * A leaky-bucket measure of the load, expressed as a time. Each round with many workers advances it by
-     * {@link #OVERLOAD_DIVISOR} times the round's duration. The further it is ahead of the clock, the higher the load.
-     * This field and the next are accessed only by the thread that is running a round.
+     * A measure of the recent load, in the form of a point in time, as in a leaky bucket. Each round with many agents
+     * moves this time forward by {@link #OVERLOAD_DIVISOR} times the round's duration. The further this time lies in
+     * the future, the higher the load. This field and {@code overloaded} are accessed only by the thread that is
+     * running a round.
      */
     private long loadUntilNanos;
 
@@ -151,8 +152,8 @@ public final class Rounds extends AgentPool implements Agent {
     }
 
     /**
-     * Checks whether the thread is overloaded, because rounds with many workers have recently taken up a large share of
-     * its time. Only a worker that is running in a round may call this.
+     * Returns whether this scheduler is overloaded, meaning that rounds with many agents have recently taken up a large
+     * share of the time. May be called only by an agent while it runs in a round.
      */
     public boolean isOverloaded() {
         return overloaded;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingReads {
     /**
-     * The length of the context, the bytes that identify a ReadIndex request. A context holds {@link #runId} and a
-     * sequence number. It has one more byte if the leader may answer from its lease.
+     * The length in bytes of the context that identifies a ReadIndex request. The context consists of {@link #runId}
+     * and a sequence number. One extra byte is appended if the leader may respond based on its lease.
      */
     private static final int CONTEXT_BYTES = 2 * Long.BYTES;
 

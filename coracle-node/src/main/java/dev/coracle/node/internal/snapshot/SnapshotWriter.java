@@ -40,8 +40,9 @@ public final class SnapshotWriter extends ApplicationAgent {
     private final Runnable wakeLoop;
 
     /**
-     * The number of snapshot bytes written so far while the state machine's own code is running, and otherwise -1. It
-     * uses opaque rather than volatile access, because it changes on every write.
+     * The value that {@code bytesWhileInApplication} returns: the number of snapshot bytes written so far, or -1 while
+     * the state machine's snapshot code is not running. The field is accessed in opaque mode rather than volatile mode,
+     * because it changes on every write.
      */
     private final AtomicLong applicationBytes = new AtomicLong(-1);
 
@@ -72,9 +73,9 @@ public final class SnapshotWriter extends ApplicationAgent {
     }
 
     /**
-     * Returns the number of snapshot bytes written so far, if the state machine's {@code writeTo} method is currently
-     * running its own code. Returns -1 if no snapshot is being written, or if that method is waiting for the disk. Any
-     * thread may call this.
+     * Returns the progress of the state machine's {@code writeTo} method, as the number of snapshot bytes that it has
+     * written. Returns -1 if the application's code is not running, because no snapshot is being written or because
+     * {@code writeTo} is waiting for the disk. Any thread may call this.
      */
     public long bytesWhileInApplication() {
         return applicationBytes.getOpaque();
@@ -165,8 +166,8 @@ public final class SnapshotWriter extends ApplicationAgent {
     }
 
     /**
-     * Counts the bytes written, and refuses further writes once the node has been closed without waiting for this
-     * snapshot.
+     * The stream to which the state machine writes a snapshot. It counts the bytes. If the node was closed without
+     * waiting for the snapshot, further writes fail.
      */
     private final class CountedOutput extends FilterOutputStream {
         private long bytes;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutstandingWrites {
     /**
-     * The factor by which the hung-disk timeout is extended while the log store is making progress in freeing disk
+     * The factor by which the timeout for detecting a hung disk is multiplied while the log store is freeing disk
      * space.
      */
     private static final int ROOM_PATIENCE = 5;
@@ -39,9 +39,9 @@ public final class OutstandingWrites {
     private final long hangTicks;
 
     /**
-     * The number of writes that were submitted and that {@link #takeDone} has not returned yet. Callers check
-     * {@link #hasRoom} before they submit, except for {@link #addCommit}. That one write may take the count to
-     * {@code maxOutstanding + 1}.
+     * The number of submitted writes that {@link #takeDone} has not returned yet. It is normally at most
+     * {@code maxOutstanding}, because callers check {@link #hasRoom} first. It can be one more, because
+     * {@link #addCommit} may be called without that check.
      */
     private int count;
 
@@ -63,14 +63,14 @@ public final class OutstandingWrites {
     private long durableCommit;
 
     /**
-     * Whether a hard state has been written since this node started, though perhaps not synced yet. Used only to set
-     * {@link #stateDurable} after the sync.
+     * Whether a hard state has been written since this node started, even if it is not synced yet. If so, the next sync
+     * sets {@link #stateDurable}.
      */
     private boolean stateWritten;
 
     /**
-     * Whether any hard state, from this run or an earlier one, is durable. Without a durable hard state, the node would
-     * look like a new node after a restart.
+     * Whether the disk holds a synced hard state, written either since this node started or earlier. Until then, a
+     * restart would make the node look like a new node.
      */
     private boolean stateDurable;
 
@@ -78,8 +78,8 @@ public final class OutstandingWrites {
     private long lastProgressTick;
 
     /**
-     * The last value of {@code LogStore.progressTowardsRoom()}, a counter that increases while the log store frees disk
-     * space, and the tick at which it last changed.
+     * The last observed value of {@code LogStore.progressTowardsRoom()}, which increases while the log store frees disk
+     * space. {@code roomProgressTick} is the tick at which the value last changed.
      */
     private long roomProgress;
 
@@ -90,8 +90,8 @@ public final class OutstandingWrites {
         this.state = recovered;
         this.stateDurable = !recovered.isEmpty();
         this.durableCommit = storedCommit;
-        // Recovery may have raised the commit index above the value on disk. If so, schedule a write of the raised
-        // index, since a snapshot or a configuration change may later need it to be on disk.
+        // The recovery at startup may have derived a higher commit index than the one on disk. If so, write the higher
+        // index later, because a snapshot or a configuration change may require it to be on disk.
         this.postponed = recovered.commit() > storedCommit ? recovered : null;
         this.writes = channels.writes();
         this.written = channels.written();

@@ -38,8 +38,8 @@ public final class Recovery {
                     found.lastIndex());
         }
         if (hardState.isEmpty() && settings.firstLeader != RawNode.NONE) {
-            // The configured first leader leads term 1 without an election. Record a vote for it, so that this node
-            // cannot vote for another node in that term.
+            // The node that the settings name as firstLeader becomes the leader of term 1 without an election. Record a
+            // vote for that node, so that this node cannot vote for another one in term 1.
             hardState = new HardState(1, settings.firstLeader, 0);
         }
         if (hardState.isEmpty() && found.snapshot().index() == 0) {

@@ -22,7 +22,8 @@ public final class UnwrittenEntries {
     private final OutstandingWrites writes;
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
-    // The bytes of proposed and received entries that were passed to the Raft core and are not yet assigned to a write.
+    // The sizes of the proposed and the received entries that the Raft core has been given, but whose release has not
+    // yet been tied to a disk write in "charges".
     private long proposed;
     private long received;
 
@@ -42,11 +43,11 @@ public final class UnwrittenEntries {
     }
 
     /**
-     * Schedules the memory of newly proposed and received entries to be released when all currently outstanding disk
-     * writes have finished. Call this after the Raft core's output has been handled.
+     * Arranges for the memory of newly proposed and received entries to be returned to the budgets once all disk writes
+     * that are now outstanding have finished. Call this after the Raft core's output has been handled.
      *
-     * @param receivedBytes the size of the newly received entries. The inbox has already charged it to the budget, and
-     *     this class takes over releasing it
+     * @param receivedBytes the size of the newly received entries. The queue of incoming messages has already charged
+     *     this size to the budget, and this class now becomes responsible for releasing it
      */
     public void endTurn(long receivedBytes) {
         received += receivedBytes;

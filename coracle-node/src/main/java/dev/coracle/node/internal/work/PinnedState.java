@@ -5,8 +5,8 @@ import dev.coracle.raft.SnapshotMetadata;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * An unchanging view of the state machine from which a snapshot is written, with that snapshot's metadata. The thread
- * whose call of {@link #claim} returns true must close the view.
+ * A point-in-time view of the state machine, together with the metadata of the snapshot that will be written from that
+ * view. The view must be closed exactly once, by the thread for which {@link #claim} returns true.
  */
 public final class PinnedState {
     public final SnapshotMetadata metadata;

@@ -4,7 +4,10 @@ import dev.coracle.raft.HardState;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
 
-/** A write that the event loop sends to the storage writer, and gets back when it is done. */
+/**
+ * A disk write that the node's event loop passes to the storage writer. The storage writer passes the same object back
+ * when the write has finished.
+ */
 public sealed interface WriteWork {
     /**
      * A write requested by the Raft core. The messages attached to it, such as acknowledgements, are sent only after it
@@ -13,9 +16,11 @@ public sealed interface WriteWork {
     record Append(Message.StorageAppend message) implements WriteWork {}
 
     /**
-     * A write of the metadata of a snapshot that this node took. The snapshot's data is already durable.
+     * A write that records a locally taken snapshot in the log. Only the snapshot's metadata is written, because its
+     * data is already durable.
      *
-     * @param state a hard state to write first, unless it is empty, so that the stored commit index covers the snapshot
+     * @param state a hard state to write before the metadata, so that the stored commit index is at least the
+     *     snapshot's index; empty if none is needed
      */
     record Record(SnapshotMetadata snapshot, HardState state) implements WriteWork {}
 

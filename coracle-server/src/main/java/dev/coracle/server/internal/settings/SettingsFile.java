@@ -43,7 +43,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
      */
     private static final Set<String> NEED_MEMBERS = Set.of("peer_addr", "cluster_config", "founders");
 
-    // The file is read only once, since it may be a pipe.
+    // The settings are cached in these fields, because the file may be a pipe and can then be read only once.
     private RaftifyConfig config = RaftifyConfig.DEFAULT;
     private @Nullable ConfigException failure;
     private @Nullable TomlTable options;
@@ -74,7 +74,8 @@ public final class SettingsFile extends OptionsFromEnvironment {
             throw new ParameterException(command.commandLine(), "--config: " + e.getMessage(), e);
         } catch (ConfigException e) {
             if (options == null && known.apply("--raft-addr") == null) {
-                // Report the file's error now, because the parser would only report a missing option.
+                // Report the error in the settings file now. If parsing continued, picocli would fail first with a
+                // misleading message about a missing required option.
                 throw refusal(command, e);
             }
             failure = e;
@@ -117,8 +118,9 @@ public final class SettingsFile extends OptionsFromEnvironment {
     }
 
     /**
-     * Returns an option's value from the file as a command-line string, or null if it is absent. The parser validates
-     * numbers, durations and flags.
+     * Returns an option's value from the settings file, as the string that would be given on the command line. Returns
+     * null if the file does not set the option. Numbers, durations and flags are not validated here, because picocli
+     * validates them later.
      */
     private @Nullable String value(TomlTable table, OptionSpec option, String key) throws ConfigException {
         if (!table.has(key)) {

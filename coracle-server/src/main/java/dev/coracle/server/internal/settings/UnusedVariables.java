@@ -56,8 +56,9 @@ public final class UnusedVariables {
                 }
             } else if (name.startsWith(PREFIX) && !FOREIGN.matcher(name).matches()) {
                 options.values().forEach(option -> {
-                    // Look for misspellings of the option's main name only. Its aliases are common words, so a similar
-                    // variable, such as CORACLE_MEMBER, more likely belongs to a user's script.
+                    // Compare the unknown variable only with each option's main name, not with its aliases. The aliases
+                    // are common words, so a variable that resembles one, such as CORACLE_MEMBER, probably belongs to a
+                    // user's script.
                     String known = firstVariable(option);
                     if (!value.isEmpty() && resembles(name, known) && !isDecided(option, parsed)) {
                         throw new IllegalArgumentException(

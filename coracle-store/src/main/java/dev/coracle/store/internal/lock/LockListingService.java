@@ -159,8 +159,8 @@ public final class LockListingService implements LockDirectory {
     }
 
     /**
-     * Converts a failed check of this process's administrator role to the exception for the caller. The exception is
-     * retryable unless a member explicitly refused the role.
+     * Returns the exception to throw when this process's administrator role could not be confirmed. The exception is
+     * retryable unless a member has explicitly denied that the process has the role.
      */
     private RaftException unconfirmed(Throwable cause) {
         if (cause instanceof RaftException refusal && refusal.kind() == RaftException.Kind.REFUSED) {

@@ -25,9 +25,9 @@ final class HeapAdmissionGate {
     private static final long UNASKED_BYTES = 16 << 20;
 
     /**
-     * The heap cost above which a command is checked for whether it alone would exhaust a member's heap. Only nested
-     * transactions with thousands of puts cost this much. Cheaper commands fit in the part of the heap that is kept
-     * free.
+     * The heap cost above which a command gets an extra check: whether this one command would exhaust a member's heap.
+     * Only nested transactions with thousands of puts cost this much. Cheaper commands need no such check, because they
+     * fit into the part of the heap that is always kept free.
      */
     private static final long HUGE_BYTES = 24 << 20;
 
@@ -35,10 +35,13 @@ final class HeapAdmissionGate {
     private final ReservedHeapForLocks lockRoom = new ReservedHeapForLocks();
     private volatile BooleanSupplier leads = () -> false;
 
-    /** False while a newly started member is replaying its log, and therefore underestimates the store's size. */
+    /**
+     * Whether this member has replayed its log after starting. Until then, its copy of the store is incomplete, and it
+     * would underestimate the store's size.
+     */
     private volatile boolean caughtUp;
 
-    /** The budgets of the members that have reported their heap sizes. */
+    /** How much heap the store may use on each member. Members that have not reported their heap size are omitted. */
     private volatile List<HeapBudget> budgets = List.of();
 
     /**
@@ -60,8 +63,8 @@ final class HeapAdmissionGate {
     private long unaskedLimit = Long.MAX_VALUE;
 
     /**
-     * The value of {@link #admitted} just after the last "trade" was admitted. A trade is a command that grows some
-     * keys and shrinks others while the store is full.
+     * The value that {@link #admitted} had just after the last "trade" was admitted. A trade is a command that fits
+     * into a full store only because it shrinks some keys while it grows others.
      */
     private long lastTrade;
 
@@ -88,7 +91,9 @@ final class HeapAdmissionGate {
         unaskedLimit = allAsked ? Long.MAX_VALUE : Math.min(unaskedLimit, admitted + UNASKED_BYTES);
     }
 
-    /** Returns the budget with the least free space, or null if no heap is known. */
+    /**
+     * Returns the heap budget of the member that has the least free heap, or null if no member's heap size is known.
+     */
     @Nullable
     HeapBudget tightest(StoreState state) {
         HeapBudget tightest = null;
@@ -209,7 +214,8 @@ final class HeapAdmissionGate {
     }
 
     /**
-     * Returns the revision up to which the history must be compacted to fit all heaps, or 0 if no compaction is needed.
+     * Returns the revision up to which the store's history must be compacted so that the history fits into every
+     * member's heap. Returns 0 if no compaction is needed.
      */
     long compactionDue(StoreState state) {
         RevisionHistory history = state.history();

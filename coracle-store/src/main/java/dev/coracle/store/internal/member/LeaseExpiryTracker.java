@@ -59,8 +59,8 @@ final class LeaseExpiryTracker {
     }
 
     /**
-     * The timer of one lease. Its times are relative to {@link #originNanos}, so that they can be compared without
-     * overflow.
+     * The expiry timer of one lease. {@code notedNanos} and {@code dueNanos} are relative to {@link #originNanos}, so
+     * that they can be compared directly without overflow.
      */
     private record Note(
             long id, long stamp, long ttlMillis, long notedNanos, long dueNanos, long earlierGraceNanos, Rank rank) {}
@@ -166,7 +166,8 @@ final class LeaseExpiryTracker {
     }
 
     /**
-     * Tracks leader changes and the time spent in grace periods.
+     * Called periodically to detect a change of leader, and to add up the time spent in the grace periods that follow
+     * elections.
      *
      * @param term the term of the known leader, or 0 if no leader is known
      */

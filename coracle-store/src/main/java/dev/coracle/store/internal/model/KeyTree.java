@@ -131,7 +131,10 @@ final class KeyTree {
                 : replace(place, key, entry, size);
     }
 
-    /** Returns a copy of this leaf after the entry at {@code place} was inserted or removed. */
+    /**
+     * Returns a new leaf with the given keys and entries. They must differ from this leaf's only by one insertion or
+     * removal at index {@code place}.
+     */
     private KeyTree withEntries(int place, byte[][] newKeys, Object[] entries) {
         return new KeyTree(
                 newKeys, KeyTreeSearchHints.afterChange(hints, size, newKeys, place), entries, true, entries.length);

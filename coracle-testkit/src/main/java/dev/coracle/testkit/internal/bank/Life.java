@@ -28,8 +28,8 @@ final class Life {
     final List<Booking> journal = new ArrayList<>();
 
     /**
-     * A number that identifies the point in time from which this group's state was restored. Two groups with the same
-     * number must agree on which messages they have exchanged.
+     * A number that identifies the point in the cluster's history that this group's state reflects. A restore or
+     * recovery assigns a new number. Two groups with the same number must agree on which messages they have exchanged.
      */
     int moment;
 

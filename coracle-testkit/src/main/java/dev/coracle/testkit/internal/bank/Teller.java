@@ -112,7 +112,10 @@ public final class Teller {
                 .map(credit -> new Command.Settle(kind, ((Command.Settle) credit).debit()));
     }
 
-    /** Returns the message recipient for a group name. For a shard, the shard number is used as the key hash. */
+    /**
+     * Returns the recipient that addresses the named group. If the name is that of a shard, the shard's number is used
+     * as the key hash, which selects exactly that shard.
+     */
     private static Recipient<Command> recipient(String group) {
         String[] parts = group.split("/", -1);
         return new Recipient<>(

@@ -15,7 +15,10 @@ public final class MemberFiles {
 
     private MemberFiles() {}
 
-    /** Returns the directory of a hosted replica, which holds snapshots and checkpoints as a member's directory does. */
+    /**
+     * Returns the directory of the replica with the given storage key on a multi-group host. Snapshots and checkpoints
+     * are stored in it under the same names as in a standalone member's directory.
+     */
     public static Path replica(long key) {
         return DIRECTORY.resolve("groups").resolve(HexFormat.of().toHexDigits(key));
     }

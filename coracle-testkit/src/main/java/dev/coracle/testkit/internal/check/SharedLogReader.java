@@ -55,8 +55,8 @@ public final class SharedLogReader implements WalReader.Records {
     private long missingUpTo;
 
     /**
-     * A snapshot received from the leader, with the entries that follow it. They replace the log once a hard state
-     * commits the snapshot.
+     * A snapshot received from the leader, with the entries that follow it, or null. The snapshot and these entries
+     * replace the log once a stored hard state has a commit index that reaches the snapshot.
      */
     private @Nullable Chain received;
 
@@ -183,8 +183,8 @@ public final class SharedLogReader implements WalReader.Records {
         }
         listener.onMissing("the journal records the summary " + recorded + ", which a power cut would lose");
         if (replayed == 0) {
-            // At startup, a host skips a damaged summary and replays the journal from the previous summary. Do the same
-            // here.
+            // The journal's latest snapshot (the "summary") is unusable. A starting host would fall back to the
+            // previous summary and replay the journal from there, so do the same.
             names.stream()
                     .filter(name -> name.endsWith(".snap") && name.compareTo(recorded) < 0)
                     .max(String::compareTo)
@@ -218,7 +218,10 @@ public final class SharedLogReader implements WalReader.Records {
         }
     }
 
-    /** Reads one replica's log description from a summary. If {@code wanted} is false, only skips over it. */
+    /**
+     * Reads the description of one replica's log from the journal's snapshot. If {@code wanted} is false, only advances
+     * {@code in} past the description.
+     */
     private Chain chain(ByteBuffer in, boolean wanted) {
         ByteBuffer head = frame(in);
         List<EntryId> terms = new ArrayList<>();
@@ -266,7 +269,7 @@ public final class SharedLogReader implements WalReader.Records {
         }
     }
 
-    /** Returns the next entry of a file, or null if it is damaged. */
+    /** Reads the next log entry from the contents of an entry file. Returns null if that entry is damaged. */
     private @Nullable Stored filedEntry(ByteBuffer in) {
         int length = in.getInt();
         int expected = in.getInt();
@@ -304,8 +307,8 @@ public final class SharedLogReader implements WalReader.Records {
         int dataAt = 2 * Long.BYTES + 1 + Integer.BYTES;
         int dataEnd = dataAt + Math.max(0, bytes.getInt(dataAt - Integer.BYTES));
         checksum.update(bytes.slice(0, dataEnd));
-        // Hash only the timestamp in the entry's context. The "skipped" flag that follows it is present only on some
-        // members.
+        // Of the entry's context, hash only the leading timestamp. The "skipped" flag after it exists only on some
+        // members, and would make their hashes differ.
         checksum.update(bytes.slice(dataEnd + Integer.BYTES, Math.min(Long.BYTES, Math.max(0, bytes.getInt(dataEnd)))));
         long term = bytes.getLong();
         return new Stored(bytes.getLong(), term, bytes.get() != 0, checksum.getValue());

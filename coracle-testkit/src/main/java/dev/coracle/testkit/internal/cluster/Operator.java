@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class Operator {
     private static final int MIN_VOTERS = 3;
 
-    /** How long after requesting a membership change the operator assumes that the change is no longer in progress. */
+    /**
+     * The time after which the operator assumes that a requested membership change has ended, even if no success was
+     * reported.
+     */
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
     private final Deployment<?, ?> cluster;
@@ -31,7 +34,10 @@ public final class Operator {
     private final int firstHosts;
     private final List<HostRecord> hostRecords = new ArrayList<>();
 
-    /** The start times of the requests to remove or demote voters for which the cluster has not reported success. */
+    /**
+     * For each request to remove or demote voters that has not been reported as successful, the time at which it was
+     * made.
+     */
     private final List<Duration> openReductions = new ArrayList<>();
 
     /** What the operator remembers about one host and the cluster member that runs there. */

@@ -96,7 +96,8 @@ public final class Receiver {
             }
             CompletableFuture<Boolean> stored = new CompletableFuture<>();
             long delayNanos = random.nextLong(fate == 1 ? 8 * Timing.ELECTION_NANOS : Timing.ELECTION_NANOS / 20);
-            // Deliver the events even if the sending process has ended in the meantime.
+            // Schedule the delivery independently of the sending process, so that the events arrive even if that
+            // process crashes first.
             processes.after(Duration.ofNanos(delayNanos), () -> {
                 events.subList(0, fate == 2 ? random.nextInt(events.size() + 1) : events.size())
                         .forEach(this::take);

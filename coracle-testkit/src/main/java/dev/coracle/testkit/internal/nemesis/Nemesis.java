@@ -228,8 +228,8 @@ public final class Nemesis {
      * they are allowed.
      */
     private Fault nextFault() {
-        // In half of the runs that allow rolling upgrades, make an upgrade the first fault. An upgrade can complete
-        // only while all members are reachable, and later faults would often prevent that.
+        // In half of the runs that allow rolling upgrades, start with an upgrade. An upgrade completes only while all
+        // members are reachable, which is rarely the case once other faults have been injected.
         if (faultsDrawn == 1 && faults.contains(Fault.MIXED_VERSIONS) && faultRandom.nextBoolean()) {
             return Fault.MIXED_VERSIONS;
         }

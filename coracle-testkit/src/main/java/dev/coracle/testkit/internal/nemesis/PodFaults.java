@@ -127,8 +127,8 @@ public final class PodFaults {
                 } else {
                     network.partition(own);
                 }
-                // Make this partition longer than usual, so that it can outlast the time that pods wait before they
-                // bootstrap a cluster.
+                // Let this partition last longer than usual. It should sometimes outlast the time for which new pods
+                // wait before they bootstrap a cluster.
                 timer.after(Duration.ofNanos(own.nextLong(80 * Timing.ELECTION_NANOS)), processes::mend);
             }
             default -> {

@@ -17,7 +17,10 @@ import java.util.stream.Stream;
  * same group or resource. Thread-safe.
  */
 final class Groups {
-    /** The name under which a group is restored beside its original. Clients do not use it. */
+    /**
+     * The name that a group gets when it is restored as a copy while the original still exists. The simulated clients
+     * send no requests to the copy.
+     */
     static final String COPY = "copy";
 
     /**

@@ -32,7 +32,10 @@ record Restores(
         });
     }
 
-    /** Restores a copy of a group under another name, from a backup of all groups or of that group alone. */
+    /**
+     * Restores a random group from a backup under a new name, as a copy. The backup contains either all groups or only
+     * that group.
+     */
     boolean copy(SplittableRandom random) {
         backups.takeFirst(random);
         String source = Groups.any(
@@ -70,7 +73,8 @@ record Restores(
         backups.takeFirst(random);
         return groups.with(groups.names(), () -> {
             if (followsOutage) {
-                // Stop one group first, so that messages to it are still in flight when their senders are restored.
+                // Stop one group first. Messages to that group then remain undelivered while the groups that sent them
+                // are restored.
                 repairs.stop(Groups.any(business.declaredGroups(), random), random);
             }
             return replaceAll(backups.choose(random), random.nextBoolean());

@@ -34,7 +34,10 @@ final class Rollout {
     private final Operator operator;
     private final SplittableRandom random;
 
-    /** The groups that must keep their majority, each with its commit index at the start of the rollout. */
+    /**
+     * The groups that must keep a majority throughout the rollout, each mapped to its commit index at the start of the
+     * rollout.
+     */
     private final Map<RaftGroup<?, ?>, Long> groups = new LinkedHashMap<>();
 
     Rollout(Deployment<?, ?> cluster, RunSteps steps, SplittableRandom random) {
@@ -111,11 +114,15 @@ final class Rollout {
             processes.run(PROBE_INTERVAL);
             pods.stream().filter(pod -> !processes.isUp(pod)).forEach(operator::start);
         }
-        // Kubernetes may evict any pod next, so every group must keep its majority without any single pod.
+        // All pods are ready, so Kubernetes may now evict any one of them. Check that every group would keep its
+        // majority, whichever pod is evicted.
         pods.forEach(pod -> groups.forEach((group, commit) -> MajorityWatch.requireWithout(pod, group, commit)));
     }
 
-    /** Returns why a pod is not ready, or the empty string if all are. */
+    /**
+     * Runs the readiness probe of each pod. Returns the reason why the first unready pod is not ready, or the empty
+     * string if all pods are ready.
+     */
     private String probe(List<Integer> pods) {
         for (int pod : pods) {
             CompletableFuture<RaftStatus> status = cluster.status(pod);

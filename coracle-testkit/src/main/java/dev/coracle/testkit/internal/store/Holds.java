@@ -108,8 +108,9 @@ final class Holds {
     }
 
     /**
-     * Starts checking a newly acquired hold against its key and its lease. Returns the other currently valid holds on
-     * the same lock or semaphore, except those that a fault has exempted from the checks.
+     * Registers a newly acquired lock, so that later checks compare it with its key and its lease in the store. Returns
+     * the other acquisitions of the same lock or semaphore that are valid right now. Acquisitions that an injected
+     * fault has exempted from the checks are omitted.
      */
     List<AcquiredHold> track(AcquiredHold held) {
         context.note(held + " is acquired");
@@ -220,8 +221,8 @@ final class Holds {
 
     /**
      * Records that the cluster was restored to an older state at the wall-clock time {@code calendarMillis}. A restored
-     * cluster derives its fencing tokens from the wall clock. So if the clock is behind the highest token so far, this
-     * class stops checking that tokens rise.
+     * cluster derives its first fencing token from the wall clock. If that token is not above the highest earlier
+     * token, tokens may legitimately decrease, and this class stops checking that they rise.
      */
     void onNewCluster(long calendarMillis) {
         ownKeys.clear();

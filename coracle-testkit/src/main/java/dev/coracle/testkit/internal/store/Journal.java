@@ -68,8 +68,8 @@ final class Journal {
     }
 
     /**
-     * Returns the index of the journal entry that lies {@code back} entries before the newest entry. If that entry is
-     * older than the current cluster, returns the index of the current cluster's first entry instead.
+     * Returns the index of the journal entry that lies {@code back} entries before the newest one. The result is never
+     * earlier than the first entry after the most recent restore of the cluster.
      */
     int recent(int back) {
         return Math.max(clusterStart, newest() - back);

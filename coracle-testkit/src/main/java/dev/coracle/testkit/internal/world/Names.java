@@ -19,8 +19,8 @@ import java.util.function.Consumer;
  */
 final class Names {
     /**
-     * The prefix that turns a simulated address into a host name. Without it, {@link NameWatch} would ignore the
-     * address as an IP address.
+     * The prefix that makes a simulated address look like a host name. It is needed because {@link NameWatch} ignores
+     * anything that looks like an IP address.
      */
     private static final String PREFIX = "name-of-";
 

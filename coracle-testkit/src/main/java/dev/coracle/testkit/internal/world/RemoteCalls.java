@@ -124,8 +124,8 @@ final class RemoteCalls {
         } catch (RuntimeException e) {
             responder.unknown(String.valueOf(e.getMessage()));
         } catch (BugError e) {
-            // Tell the receiving member that it has failed. The real transport does the same when an RPC handler throws
-            // an Error.
+            // Report the Error to the receiving member as a fatal failure. The real transport does the same when an RPC
+            // handler throws an Error.
             port.binding().listener().failed(e);
         }
     }

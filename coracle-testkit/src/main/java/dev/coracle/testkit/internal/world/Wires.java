@@ -28,7 +28,10 @@ interface Wires {
     @Nullable
     Port listening(String address);
 
-    /** Decides whether data that a process sends now is lost, because the link is cut or by chance. */
+    /**
+     * Decides whether the data that a process is sending now gets lost. Data is lost if the link is cut, and may also
+     * be dropped at random.
+     */
     boolean loses(SimProcess sender, String to);
 
     /** Checks whether the connections between two addresses were reset at or after {@code sinceNanos}. */

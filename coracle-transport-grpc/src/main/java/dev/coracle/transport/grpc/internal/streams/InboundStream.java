@@ -65,7 +65,7 @@ public final class InboundStream {
      */
     private volatile @Nullable Handshake handshake;
 
-    // Accessed only by tasks that run in "serial", one at a time.
+    // The following fields are accessed only by tasks of the "serial" executor, which run one at a time.
     private List<Message> pending = List.of();
     private int position;
     private int retryMillis = FIRST_RETRY_MILLIS;
@@ -96,7 +96,10 @@ public final class InboundStream {
                 () -> end(Status.INTERNAL.withDescription("the node failed to process the stream")));
     }
 
-    /** Requests the handshake and starts its timeout. */
+    /**
+     * Starts to read the stream's first message, which is the peer's handshake. The stream is closed if the handshake
+     * does not arrive in time.
+     */
     public ServerCall.Listener<byte[]> begin() {
         serial.execute(() -> {
             timer = serial.schedule(
@@ -111,8 +114,8 @@ public final class InboundStream {
     }
 
     /**
-     * Returns the peer's IP address if this stream uses a frame connection. Returns null for a gRPC stream, because
-     * that peer may not support frame connections.
+     * Returns the peer's IP address if this stream uses a {@code FrameConnection}, Coracle's alternative to gRPC.
+     * Returns null if it uses gRPC, because the peer may then not support that alternative.
      */
     @Nullable
     InetAddress sourceOfFrames() {

@@ -30,8 +30,9 @@ public final class InboundStreams {
         if (older != null) {
             older.close(Status.ABORTED.withDescription(Logs.node(node) + " opened a newer stream"));
         }
-        // Check again, because the peer may have been removed since its handshake. A concurrent removal first records
-        // the peer as removed and then looks for its stream, so either the removal or this check closes the stream.
+        // The peer may have been removed from the cluster since its handshake was accepted, so check again. There is no
+        // race: a removal first marks the peer as removed and then looks for its stream, so either the removal or this
+        // check closes the stream.
         refuseIfRemoved(node);
     }
 

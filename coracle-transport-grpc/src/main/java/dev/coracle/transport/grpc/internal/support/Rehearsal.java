@@ -69,10 +69,11 @@ final class Rehearsal {
     private Rehearsal() {}
 
     /**
-     * Makes the test call and completes {@code outcome} with its result. Returns as soon as any thread has completed
-     * {@code outcome}.
+     * Makes the test call and completes {@code outcome} with its result. Returns as soon as {@code outcome} is
+     * complete, even if another thread has completed it.
      *
-     * @param withServer whether to test gRPC's server too, since its client may work although its server does not
+     * @param withServer whether to test gRPC's server as well as its client. The server can be broken by incompatible
+     *     libraries even if the client works
      */
     @SuppressWarnings("deprecation") // The successor of DefaultEventLoopGroup needs Netty 4.2.
     static void run(boolean withServer, CompletableFuture<Void> outcome) throws IOException {
