@@ -90,10 +90,10 @@
     <coracle.test.jvm.options/>
     <!-- How many JVMs run the test classes of a module. Three modules are built at a time, and each JVM costs seconds of warm-up. -->
     <coracle.test.forks>1</coracle.test.forks>
-    <!-- The number for the first and the last module, beside which nothing else is built. -->
+    <!-- The number for modules beside which little else is built. -->
     <coracle.test.forks.alone>2</coracle.test.forks.alone>
     <!-- The number for modules whose tests spend much of their time waiting for timeouts, sockets and disks. -->
-    <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
+    <coracle.test.forks.waiting>2</coracle.test.forks.waiting>
     <!-- The tags of the tests to run and to leave out. The profiles `full`, `long` and `background` choose others. -->
     <coracle.test.groups/>
     <coracle.test.excluded.groups>slow,long</coracle.test.excluded.groups>
@@ -393,7 +393,6 @@
       <id>long</id>
       <properties>
         <coracle.test.groups>long | (slow &amp; jdk)</coracle.test.groups>
-        <coracle.test.forks.waiting>2</coracle.test.forks.waiting>
         <coracle.test.jvm>${coracle.test.jvm.long}</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>

@@ -10,6 +10,7 @@
   <name>Coracle testkit</name>
   <description>Deterministic simulation of whole clusters with fault injection, and a linearizability checker.</description>
   <properties>
+    <coracle.test.forks>${coracle.test.forks.alone}</coracle.test.forks>
     <coracle.test.jvm.long>-XX:+UseSerialGC</coracle.test.jvm.long>
   </properties>
   <dependencies>

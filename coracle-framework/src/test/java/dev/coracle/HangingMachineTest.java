@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /** A state machine that does not return, on real threads. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 class HangingMachineTest {
     /** Taken before any test runs: while one thread sets up logging, the others get substitutes. */
     private static final Logger NODE_LOG = (Logger) LoggerFactory.getLogger(RaftNode.class);
@@ -75,7 +76,6 @@ class HangingMachineTest {
     }
 
     @Test
-    @Tag("slow")
     @Timeout(60)
     void aMachineStartsAgainOnceItsSlowSnapshotHasReturned(@TempDir Path directory) throws Exception {
         CompletableFuture<Thread> writer = new CompletableFuture<>();
@@ -127,7 +127,6 @@ class HangingMachineTest {
     }
 
     @Test
-    @Tag("slow")
     @Timeout(60)
     void itIsReportedAndTheMemberStillCloses() throws Exception {
         CompletableFuture<String> logged = new CompletableFuture<>();

@@ -12,12 +12,14 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The bytes with which a {@link HostClient} fetches a backup, which never change. */
 @Timeout(90)
+@Tag("slow")
 class HostBackupCallsTest {
     private static final HexFormat HEX = HexFormat.of();
 

@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The directory of a host, as the first version with hosts wrote it. The root group and {@code carts/1} have snapshots. */
 @Timeout(90)
+@Tag("slow")
 class HostFixtureTest {
     record Deposit(String note, long amount) {}
 

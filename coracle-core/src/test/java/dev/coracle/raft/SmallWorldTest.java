@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Small worlds to their end or for a moment, and that the search would find what is wrong. */
+@Tag("slow")
 class SmallWorldTest {
     private static final ConfState THREE = ConfState.ofVoters(1L, 2L, 3L);
 
@@ -50,7 +51,6 @@ class SmallWorldTest {
         return SmallWorlds.names();
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @MethodSource("names")
     void isSafeInTheFirstStatesOf(String world) {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Damaged requests are parsed or refused, within bounded memory, and the server answers each of them as a client's mistake. */
+@Tag("slow")
 class ParserFuzzTest extends Served {
     private static final long SEED = Long.getLong("coracle.seed", 1);
     private static final long MAX_ALLOCATED_BYTES = 256 << 10;
@@ -58,7 +59,6 @@ class ParserFuzzTest extends Served {
     }
 
     @Test
-    @Tag("slow")
     void theServerAnswersOrRefuses() {
         Mutations mutations = new Mutations("calls of etcd's API", SEED);
         for (Sample sample : samples()) {

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
+@Tag("slow")
 class StoreMetricsTest {
     private static final Duration LEASE = Duration.ofMinutes(10);
 
@@ -133,7 +134,6 @@ class StoreMetricsTest {
     }
 
     @Test
-    @Tag("slow")
     void tagsTellStoresApartAndAConnectedProcessHasNoSize() throws Exception {
         try (Store connected = Store.builder()
                         .leaseTtl(LEASE)

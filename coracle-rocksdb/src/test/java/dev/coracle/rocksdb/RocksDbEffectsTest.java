@@ -20,12 +20,15 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDBException;
 
 @Timeout(120)
+@Tag("slow")
+@Tag("jdk")
 class RocksDbEffectsTest {
     private static final Topic<String> ROWS = Topic.of("rows", Codec.utf8());
 

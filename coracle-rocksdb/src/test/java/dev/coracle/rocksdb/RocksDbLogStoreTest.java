@@ -29,6 +29,8 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.WriteBatch;
 
+@Tag("slow")
+@Tag("jdk")
 class RocksDbLogStoreTest {
     static final RocksDbOptions SMALL = RocksDbOptions.DEFAULTS
             .withMaxBatchBytes(32 << 10)
@@ -226,7 +228,6 @@ class RocksDbLogStoreTest {
     }
 
     @Test
-    @Tag("slow")
     void whatIsReleasedFreesTheDisk() throws StorageException, IOException {
         long most = 0;
         try (RocksDbLogStore store = open()) {

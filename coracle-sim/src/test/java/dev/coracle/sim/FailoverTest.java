@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Elections after a refused connection: early where the leader has waived its lease, and never otherwise. */
+@Tag("slow")
 class FailoverTest {
     /** Long enough that the simulated delays of disk and network are small against it. */
     private static final long TICK = 100_000_000;
@@ -118,7 +119,6 @@ class FailoverTest {
         }
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(ints = {3, 5})
     void distantVotersDoNotSplitTheirVotes(int size) {

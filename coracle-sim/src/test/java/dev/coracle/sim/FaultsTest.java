@@ -2,9 +2,11 @@ package dev.coracle.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clusters under every fault that the simulated world knows. A failing run prints its seed. */
+@Tag("slow")
 class FaultsTest {
     private static final int SEEDS = Integer.getInteger("coracle.sim.seeds", 12);
     private static final long FIRST_SEED = Long.getLong("coracle.sim.firstSeed", 1);

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How much log a node keeps for members that are behind. The load is one entry a tick. */
+@Tag("slow")
 class RetentionTest {
     private static final long TICK = SimCluster.TICK_NANOS;
 

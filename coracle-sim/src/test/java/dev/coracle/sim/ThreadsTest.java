@@ -23,9 +23,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The same nodes with a real thread for each agent, as in production. */
+@Tag("slow")
 class ThreadsTest {
     private static final long PATIENCE_SECONDS = 120;
     private static final int CLIENTS = 3;

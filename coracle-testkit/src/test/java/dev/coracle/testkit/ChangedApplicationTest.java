@@ -36,11 +36,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** An application that emits one more event, under the same version, meets a log of the previous one. */
+@Tag("slow")
 class ChangedApplicationTest {
     private static final Topic<Long> PAID = Topic.of("paid", Codec.int64());
     private static final Path DATA = Path.of("/data");

@@ -21,9 +21,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks that a copy of a data directory, such as a backup or a cloned machine, cannot run as the original member. */
+@Tag("slow")
 class CopiedDirectoryTest {
     private static final Duration LONG = Duration.ofSeconds(20);
 

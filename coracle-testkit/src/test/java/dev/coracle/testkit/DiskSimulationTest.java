@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.testkit.internal.nemesis.CheckpointFaults;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs a few seeds with state machines on disk. {@code ./coracle simulate --disk} runs any other seed. */
+@Tag("slow")
 class DiskSimulationTest {
     private static final int SEEDS = 2;
 

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A few worlds with pods. {@code ./coracle simulate --pods} runs any others. */
+@Tag("slow")
 class PodSimulationTest {
     private static final int SEEDS = 4;
 

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests upgrades and rollbacks of an application. Each of its commands is simply the number of the version that it
  * needs.
  */
+@Tag("slow")
 class UpgradeTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 
@@ -270,7 +271,6 @@ class UpgradeTest {
     /**
      * The simulated cluster fails this test if a member stops, which it does at an entry that needs a newer version.
      */
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anOlderMemberThatRacesWithTheRaiseEitherPreventsItOrIsRefused(boolean joins) {

@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * a crash any of the changes may be there that were not synced: none, all, each one alone, all but one, and many other
  * choices. What is found must be what the log was at or behind the last sync that ended, and the log must go on.
  */
+@Tag("slow")
 final class CrashSweepTest {
     private static final long SEED = 20260106;
     private static final WalOptions OPTIONS = SMALL.withSegmentBytes(2_048).withMaxBatchBytes(2_048);
@@ -292,7 +293,6 @@ final class CrashSweepTest {
         assertThat(states).isGreaterThanOrEqualTo(call * 2);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @EnumSource
     void anErrorOfAnyCallLosesNothingThatWasAcknowledged(Scenario scenario) throws IOException, StorageException {

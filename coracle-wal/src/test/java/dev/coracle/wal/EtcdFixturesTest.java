@@ -39,6 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Directories that etcd's raftexample wrote, compared with what etcd's own reader said of them. */
+@Tag("slow")
 final class EtcdFixturesTest {
     private static final String SINGLE = "single-node.tar.gz";
     private static final String THREE = "three-nodes-compacted.tar.gz";
@@ -73,7 +74,6 @@ final class EtcdFixturesTest {
                 .isEqualTo(Files.readString(fixtures.resolve("single-node.dump.txt")));
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void aCompactedNodeIsReadAsEtcdReadsIt(int node) throws IOException, StorageException {
@@ -113,7 +113,6 @@ final class EtcdFixturesTest {
     }
 
     @Test
-    @Tag("slow")
     void readingChangesNothingAndWritingGoesOnBehindTheLastRecord() throws IOException, StorageException {
         unpack(SINGLE, own);
         Path segment = own.resolve("raftexample-1").resolve(SegmentName.FIRST.fileName());
@@ -168,7 +167,6 @@ final class EtcdFixturesTest {
     }
 
     @Test
-    @Tag("slow")
     void snapshotsOfEtcdAreWrittenTheSame() throws IOException, StorageException {
         unpack(THREE, own);
         for (int node = 1; node <= 3; node++) {

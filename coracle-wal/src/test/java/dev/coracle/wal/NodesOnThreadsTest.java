@@ -43,6 +43,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
  * segment that is being written, segments are cut, snapshots taken, sent and restored, and logs released, while members
  * are stopped, started and cut off.
  */
+@Tag("slow")
 class NodesOnThreadsTest {
     private static final long SEED = Long.getLong("coracle.threads.seed", 20261127);
     private static final int ROUNDS = Integer.getInteger("coracle.threads.rounds", 4);

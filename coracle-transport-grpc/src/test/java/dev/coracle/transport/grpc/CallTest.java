@@ -29,9 +29,12 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.assertj.core.api.AbstractObjectAssert;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The framework's own requests. */
+@Tag("slow")
+@Tag("jdk")
 class CallTest {
     private static final Duration LONG = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
 

@@ -37,6 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The framework's own requests between nodes and clients that know each other: without gRPC, many in a frame. */
 @ParameterizedClass(name = "in bundles: {0}")
 @ValueSource(booleans = {false, true})
+@Tag("slow")
+@Tag("jdk")
 class FramedCallsTest {
     private static final Duration LONG = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
     private static final int ECHO = 0;
@@ -281,7 +283,6 @@ class FramedCallsTest {
     }
 
     @Test
-    @Tag("slow")
     void moreRequestsThanTheLimitAreRefused() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
@@ -322,7 +323,6 @@ class FramedCallsTest {
     }
 
     @Test
-    @Tag("slow")
     void requestsOnOneConnectionEndEachAtItsOwnDeadline() throws Exception {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);

@@ -16,10 +16,13 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Real frames with some bytes changed, cut out or put in: a complaint or a message, and never much memory. */
+@Tag("slow")
+@Tag("jdk")
 class HostileFramesTest {
     private static final long SEED = 20261127;
     private static final int ROUNDS = 10_000;

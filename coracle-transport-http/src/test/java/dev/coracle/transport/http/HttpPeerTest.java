@@ -28,12 +28,15 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a node answers to whom, word for word, and what becomes of those who break the rules. */
+@Tag("slow")
+@Tag("jdk")
 class HttpPeerTest {
     private static final String FIT = "X-Etcd-Cluster-Id: 1000\r\n";
     private static final String SIGNED =

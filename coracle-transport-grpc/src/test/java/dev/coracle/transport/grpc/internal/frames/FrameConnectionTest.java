@@ -55,6 +55,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** How nodes talk without gRPC, and what becomes of those who say something else. */
+@Tag("slow")
+@Tag("jdk")
 public class FrameConnectionTest {
     private static final long SEED = 20_261_220;
     private static final Codec<Batch> BATCHES = new Batch.Format(EtcdCodec.INSTANCE.messages(), 100);
@@ -338,7 +340,6 @@ public class FrameConnectionTest {
 
     /** A caller whose connection stayed open would wait for answers, also when another node listens there. */
     @Test
-    @Tag("slow")
     void noConnectionOutlivesATransportThatClosesWhileItIsOpened() throws Exception {
         for (int round = 0; round < 20; round++) {
             GrpcTransport transport = open(config(1), inbound);
