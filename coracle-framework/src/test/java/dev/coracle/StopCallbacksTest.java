@@ -47,7 +47,7 @@ class StopCallbacksTest {
                 Await.until(
                         "the hook waits for this callback",
                         () -> Stream.of(hook.getStackTrace())
-                                .anyMatch(frame -> frame.getClassName().endsWith(".StopCallbacks")));
+                                .anyMatch(frame -> frame.getClassName().endsWith(".ShutdownCallbackRunner")));
                 System.out.println("cleaned up");
             });
 

@@ -42,8 +42,9 @@ class ArchitectureTest {
     private static final String VIOLATING = "dev.coracle.cli.violating";
 
     /** What a process has once. A class that uses one of these is a part of the host, too. */
-    private static final Pattern HOST_PARTS = Pattern.compile(ROOT + "\\.(World|Network|internal\\.("
-            + "(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.Endpoint|backup\\.BackupSender))");
+    private static final Pattern HOST_PARTS = Pattern.compile(
+            ROOT + "\\.(World|Network|internal\\.("
+                    + "(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.LateBoundNetwork|backup\\.BackupSender))");
 
     private static final JavaClasses MAIN;
     private static final JavaClasses BREAKERS;
@@ -53,6 +54,7 @@ class ArchitectureTest {
         ((Logger) LoggerFactory.getLogger("com.tngtech.archunit")).setLevel(Level.WARN);
         MAIN = new ClassFileImporter()
                 .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+                .withImportOption(location -> !location.contains("-tests.jar"))
                 .importPackages(ROOT);
         BREAKERS = new ClassFileImporter().importPackages(VIOLATING);
     }
@@ -260,7 +262,7 @@ class ArchitectureTest {
                 .extracting(dependency -> dependency.getOriginClass().getName())
                 .isNotEmpty()
                 .allMatch(name -> name.matches(ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\."
-                        + "(hosts\\.root\\.Placement|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
+                        + "(hosts\\.root\\.HostPlacementServices|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
     }
 
     @Test
@@ -268,7 +270,7 @@ class ArchitectureTest {
         assertThat(pathsToTheHost("Raft")).isEmpty();
         assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ProcessEngine");
         assertThat(pathsToTheHost("internal.version.RequiredVersionRaiser"))
-                .contains("VersionRaise > VersionFloor > DataDirectory");
+                .contains("RequiredVersionRaiser > DirectoryMinimumVersion > DataDirectory");
     }
 
     /** Follows a class's dependencies through the framework's internal packages, until they reach a part of the host. */

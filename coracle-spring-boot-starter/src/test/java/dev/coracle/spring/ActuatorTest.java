@@ -6,6 +6,7 @@ import dev.coracle.Raft;
 import dev.coracle.StopReason;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Store;
+import dev.coracle.testsupport.Await;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,12 +59,12 @@ class ActuatorTest {
                     Raft<Long, Long, Sum> raft = context.getBean(RaftAutoConfigurationTest.Caller.class)
                             .raft();
                     raft.propose(1L).join();
-                    assertThat(context.getBean(MeterRegistry.class)
-                                    .get("coracle.request")
+                    Await.untilAsserted(() -> assertThat(context.getBean(MeterRegistry.class)
+                                    .find("coracle.request")
                                     .tags("coracle.kind", "command", "coracle.outcome", "OK")
-                                    .timer()
-                                    .count())
-                            .isEqualTo(1);
+                                    .timers())
+                            .singleElement()
+                            .satisfies(timer -> assertThat(timer.count()).isEqualTo(1)));
                     assertServesThePage(web);
 
                     AvailabilityChangeEvent.publish(context, LivenessState.CORRECT);

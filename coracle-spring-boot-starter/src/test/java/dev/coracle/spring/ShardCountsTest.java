@@ -8,6 +8,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.mock.env.MockEnvironment;
 
@@ -42,8 +43,8 @@ class ShardCountsTest {
 
     @Test
     void typesThatDifferOnlyInCaseOrHyphensNeedExactKeys() {
-        environment.setProperty(EntityGroups.PROPERTY + "[Orders]", "3");
-        environment.setProperty(EntityGroups.PROPERTY + "[orders]", "4");
+        TestPropertyValues.of(EntityGroups.PROPERTY + "[Orders]=3", EntityGroups.PROPERTY + "[orders]=4")
+                .applyTo(environment);
         assertThat(read("Orders", "orders")).isEqualTo(Map.of("Orders", 3, "orders", 4));
 
         assertThatThrownBy(() -> read("ORDERS", "or-ders")).hasMessageContaining("must name the type");

@@ -43,13 +43,13 @@ class WaitingTest {
     private Store client;
 
     private long nanoTime() {
-        if (counting && isCalledBy("member.Questions.answer")) {
+        if (counting && isCalledBy("member.StoreQueryHandler.answer")) {
             turnQuestions.incrementAndGet();
         }
         // An error in a claim's own requests leaves its key to the end of the lease, which is long here.
         if (readingsUntilError.get() >= 0
                 && isCalledBy(faultyClass)
-                && !isCalledBy("lock.Claim")
+                && !isCalledBy("lock.LockQueueEntry")
                 && readingsUntilError.getAndDecrement() == 0) {
             throw new OutOfMemoryError("injected");
         }
@@ -139,7 +139,7 @@ class WaitingTest {
     @Test
     @Tag("slow")
     void afterAnErrorAtAnyStepAWaiterGetsTheLockOrLeavesTheQueue() throws Exception {
-        faultyClass = "lock.Acquisition";
+        faultyClass = "lock.LockAcquisition";
         boolean failed = true;
         for (int step = 0; failed; step++) {
             Hold first = member.lock("billing").acquire();
@@ -167,7 +167,7 @@ class WaitingTest {
     @Test
     @Tag("slow")
     void leasesEndAfterAnErrorAtAnyStepOfTheMembersTimer() {
-        faultyClass = "member.StoreMember.tick";
+        faultyClass = "member.RunningStoreMember.tick";
         for (int step = 0; step < 8; step++) {
             readingsUntilError.set(step);
             client.keys().put(Op.put("a", "").withTtl(Duration.ofMillis(1))).join();

@@ -14,6 +14,6 @@ public interface LeaderLocator {
     @Nullable
     RequestDestination locate(RetryingRequest<?> attempt, long nowNanos);
 
-    /** Returns whether the given member is the known leader. See {@link Route#knowsLeader}. */
+    /** Returns whether the given member is the known leader. See {@code LeaderRequestRouter.knowsLeader}. */
     boolean knowsLeader(long expected);
 }

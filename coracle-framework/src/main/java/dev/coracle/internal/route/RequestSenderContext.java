@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 /**
  * The clock, timer and settings of the client, host or member that sends requests.
  *
- * @param timer runs delayed tasks one at a time, like {@link Route#schedule}
+ * @param timer runs delayed tasks one at a time, like {@code LeaderRequestRouter.schedule}
  * @param repeatsLostQueries whether a query is retried on the next leader if a leader fails without responding to it
  * @param codecs the executor that decodes a response if that response arrives before the application's thread has
  *     finished sending the request

@@ -20,13 +20,13 @@ public interface EffectStateHandler<C, R extends @Nullable Object> {
      * any exception that the application code throws.
      */
     interface Commands<R extends @Nullable Object> {
-        /** Applies a command, or throws a {@link CommandRefusedException} if it is refused or skipped. */
+        /** Applies a command, or throws a {@code CommandRefusedException} if it is refused or skipped. */
         R apply(EntryInfo entry, byte[] command);
 
         /**
          * Runs the application's handler for a message that was returned to its sender.
          *
-         * @throws CommandRefusedException if the entry is skipped
+         * @throws dev.coracle.CommandRefusedException if the entry is skipped
          */
         <T> T onReturned(EntryInfo entry, Returned message, Supplier<T> code);
     }

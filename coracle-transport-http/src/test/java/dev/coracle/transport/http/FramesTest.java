@@ -199,6 +199,10 @@ class FramesTest {
 
     @Test
     void aLongFrameThatNeverComesTakesLittleMemory() throws Exception {
+        // The first use of Netty and of the decoder loads classes, which allocates several MiB.
+        StreamType.MESSAGES
+                .newDecoder(2, 1, LIMIT)
+                .decode(Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump("000000000000001000")), new ArrayList<>());
         FrameDecoder decoder = StreamType.MESSAGES.newDecoder(2, 1, 1 << 30);
         long before = allocatedBytes();
         decoder.decode(Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump("000000003fffffff00")), new ArrayList<>());

@@ -141,7 +141,7 @@ final class Filing {
     /**
      * Returns a copy of the group's log as of the start of this journal compaction, or null if the group did not exist
      * at that time. If the group was dropped before the compaction started, this method also removes it from
-     * {@code groups}.
+     * the map of groups.
      */
     private @Nullable GroupImage imageOf(GroupLog group, long round) {
         GroupImage image = images.containsKey(group.key()) ? images.get(group.key()) : group.takeImage(round);
