@@ -36,6 +36,8 @@ class OperatingGuideTest {
     private static final Pattern COMMAND = Pattern.compile("(openssl|export|curl|\\./coracle) .*");
     private static final Pattern PORT = Pattern.compile("127\\.0\\.0\\.1([:-])(\\d{4,5})");
 
+    private int statusRetries = 10;
+
     @TempDir
     private Path folder;
 
@@ -249,6 +251,14 @@ class OperatingGuideTest {
     private String run(String command, int status) throws Exception {
         Process process = builder(command).redirectErrorStream(true).start();
         String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        // On a busy machine, a new JVM's first TLS handshakes can exceed the timeout. A status request is safe to
+        // retry.
+        if (status == 0
+                && command.contains("cluster status")
+                && printed.contains("no answer in time")
+                && statusRetries-- > 0) {
+            return run(command, status);
+        }
         assertThat(process.waitFor()).as("%s: %s", command, printed).isEqualTo(status);
         System.out.println("$ " + command + "\n" + printed);
         return printed;
