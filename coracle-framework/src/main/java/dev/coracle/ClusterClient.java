@@ -5,7 +5,7 @@ import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.BackupReceiver;
 import dev.coracle.internal.client.ClientRequestContext;
 import dev.coracle.internal.client.MemberAdminClient;
-import dev.coracle.internal.effects.leader.EffectAdminClient;
+import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -268,7 +268,7 @@ public final class ClusterClient implements AutoCloseable {
      * hosts, use {@link HostClient#effects} instead.
      */
     public EffectsControl effects() {
-        return EffectAdminClient.of(requests, null);
+        return OutboxAdminClient.of(requests, null);
     }
 
     /**

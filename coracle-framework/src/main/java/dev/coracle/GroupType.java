@@ -1,7 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.effects.Recipient;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -125,8 +125,9 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
      *     enough hosts
      */
     public GroupType<C, R, S> replicas(int value) {
-        if (value < 1 || value > CatalogueState.MAX_HOSTS) {
-            throw new IllegalArgumentException("replicas: " + value + " must be from 1 to " + CatalogueState.MAX_HOSTS);
+        if (value < 1 || value > GroupCatalogueState.MAX_HOSTS) {
+            throw new IllegalArgumentException(
+                    "replicas: " + value + " must be from 1 to " + GroupCatalogueState.MAX_HOSTS);
         }
         MemberConfiguration<C, R, S> changed = type.template().copy();
         changed.replicas = value;

@@ -8,7 +8,7 @@ import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.client.ClientRequestContext;
 import dev.coracle.internal.client.GroupRouteCache;
@@ -662,7 +662,7 @@ public final class HostClient implements AutoCloseable {
     }
 
     private Duration removalTimeout() {
-        return RootGroupMembershipPolicy.removalTimeout(rootRequests.timeout(), CatalogueState.MAX_REPLICAS);
+        return RootGroupMembershipPolicy.removalTimeout(rootRequests.timeout(), GroupCatalogueState.MAX_REPLICAS);
     }
 
     /**

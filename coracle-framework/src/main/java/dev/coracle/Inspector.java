@@ -2,7 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.ClusterKindMatcher;
-import dev.coracle.internal.catalogue.CatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.inspect.EntryPrinter;
@@ -138,7 +138,7 @@ public final class Inspector<C> {
             return List.of(this);
         }
         if (found.kind().equals(ClusterKindMatcher.HOST)) {
-            return List.of(new Inspector<>(CatalogueCommand.CODEC, CatalogueCommand::toString));
+            return List.of(new Inspector<>(GroupCatalogueCommand.CODEC, GroupCatalogueCommand::toString));
         }
         return found.kind().equals(ClusterKindMatcher.NONE)
                 ? Stream.concat(Stream.of(this), others.values().stream()).toList()

@@ -2,7 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.status.ClusterProblemReporter;
-import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.node.Vitals;
 import java.time.Duration;
 import java.util.List;
@@ -302,7 +302,7 @@ public record MemberReport(
      * status reports, namely old Coracle versions and nodes of the Rust framework raftify.
      */
     public boolean isRunning() {
-        return isAnswered() || isOld() || silence.equals(StatusCall.UNSUPPORTED);
+        return isAnswered() || isOld() || silence.equals(MemberStatusRpc.UNSUPPORTED);
     }
 
     /**

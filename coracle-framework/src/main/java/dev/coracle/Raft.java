@@ -10,7 +10,7 @@ import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.command.SessionSequenceWindow;
-import dev.coracle.internal.effects.leader.EffectAdminClient;
+import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.replicas.ReplicaCallHandler;
 import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
@@ -439,7 +439,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
 
     /** Returns the administrative operations for this group's pending events, timers and messages. */
     public EffectsControl effects() {
-        return EffectAdminClient.of(engine().requests(), engine().effects().control());
+        return OutboxAdminClient.of(engine().requests(), engine().effects().control());
     }
 
     /**

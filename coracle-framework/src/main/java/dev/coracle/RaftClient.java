@@ -17,7 +17,7 @@ import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.StoreReservedSettingsTracker;
+import dev.coracle.internal.settings.OverriddenBuilderSettingsTracker;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
@@ -76,7 +76,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
         private long maxPendingBytes = 64 << 20;
         private Consumer<? super C> commandCheck = command -> {};
         private ToIntFunction<? super C> commandVersion = command -> 0;
-        private StoreReservedSettingsTracker storeOverrides = StoreReservedSettingsTracker.NONE;
+        private OverriddenBuilderSettingsTracker storeOverrides = OverriddenBuilderSettingsTracker.NONE;
 
         private Builder(Codec<C> commands, Codec<R> results) {
             this.commands = Objects.requireNonNull(commands, "commands");

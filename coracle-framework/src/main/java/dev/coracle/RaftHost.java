@@ -3,13 +3,13 @@ package dev.coracle;
 import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
-import dev.coracle.internal.hosts.replicas.HostLocalGroupClient;
+import dev.coracle.internal.hosts.replicas.GroupClientComponents;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
@@ -86,7 +86,7 @@ public final class RaftHost implements AutoCloseable {
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
         ReplicaSlot slot = slot(name, type);
         return (RaftClient<C, R>) slot.clients().client(() -> {
-            HostLocalGroupClient client = host.replicas().newClient(slot, type.settings());
+            GroupClientComponents client = host.replicas().newClient(slot, type.settings());
             return new RaftClient<>(
                     type.settings().withAddsNoEffectsOf(declarations.typeOf(name, type.settings())),
                     client.requests(),
@@ -487,9 +487,9 @@ public final class RaftHost implements AutoCloseable {
             backupByClient(selection, out);
             return;
         }
-        CatalogueState catalogue = readCatalogue();
+        GroupCatalogueState catalogue = readCatalogue();
         HostBackupHeader head = selection.headOf(catalogue);
-        List<CatalogueGroupRecord> rows =
+        List<GroupMetadata> rows =
                 head.groups().stream().map(catalogue::require).toList();
         boolean placed = rows.stream().anyMatch(row -> row.assignment() != null);
         boolean connected = host.replicas().hasEffects() && !selection.isSingle();
@@ -517,7 +517,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    private void requireNotStopped(CatalogueGroupRecord row) {
+    private void requireNotStopped(GroupMetadata row) {
         ReplicaSlot slot = host.replicas().slot(row.name(), row.id());
         if (slot != null && slot.status().hasFailed()) {
             throw notRunning(row.name());
@@ -533,7 +533,7 @@ public final class RaftHost implements AutoCloseable {
         return builder.open(world);
     }
 
-    private CatalogueState readCatalogue() {
+    private GroupCatalogueState readCatalogue() {
         return Raft.await(root.read(machine -> ((GroupCatalogue) machine).state()));
     }
 
@@ -616,7 +616,7 @@ public final class RaftHost implements AutoCloseable {
 
     private Duration removalTimeout() {
         return RootGroupMembershipPolicy.removalTimeout(
-                requests().timeout(), Math.min(host.replicas().slots().size(), CatalogueState.MAX_REPLICAS));
+                requests().timeout(), Math.min(host.replicas().slots().size(), GroupCatalogueState.MAX_REPLICAS));
     }
 
     /**

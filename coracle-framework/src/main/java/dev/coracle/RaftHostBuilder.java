@@ -4,10 +4,10 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.base.ClusterKindMatcher;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -29,8 +29,8 @@ import java.util.function.UnaryOperator;
  * way as the members of a {@link RaftBuilder}.
  */
 public final class RaftHostBuilder {
-    private final MemberConfiguration<CatalogueCommand, String, GroupCatalogue> settings =
-            new MemberConfiguration<>(CatalogueCommand.CODEC, GroupCatalogue.RESULTS);
+    private final MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> settings =
+            new MemberConfiguration<>(GroupCatalogueCommand.CODEC, GroupCatalogue.RESULTS);
     private final RaftBuilder<?, ?, ?> root = new RaftBuilder<>(settings);
     private GroupDeclarations declarations = GroupDeclarations.NONE;
     private boolean hasHeartbeatTicks;
@@ -38,7 +38,7 @@ public final class RaftHostBuilder {
     RaftHostBuilder() {
         settings.kind = ClusterKindMatcher.HOST;
         settings.dialect = Dialect.NATIVE;
-        settings.commandVersion = CatalogueCommand::applicationVersion;
+        settings.commandVersion = GroupCatalogueCommand::applicationVersion;
     }
 
     /**
@@ -420,7 +420,7 @@ public final class RaftHostBuilder {
 
     /** Starts the host like {@link #start()}, but in the given runtime environment, such as a simulation. */
     public RaftHost start(World world) throws StartException, StorageException {
-        MemberConfiguration<CatalogueCommand, String, GroupCatalogue> checked = settings.copy();
+        MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> checked = settings.copy();
         checked.setMachine(new GroupCatalogue());
         if (!hasHeartbeatTicks && checked.electionTicks >= 10) {
             checked.heartbeatTicks = 2;
@@ -453,10 +453,10 @@ public final class RaftHostBuilder {
 
     private static void requireHostId(MemberConfiguration<?, ?, ?> host, String setting, long id) {
         host.require(
-                id == CatalogueReplicaRecord.hostOf(id),
+                id == ReplicaMetadata.hostOf(id),
                 setting,
                 "the id " + Long.toUnsignedString(id),
-                "must be at most " + CatalogueReplicaRecord.MAX_HOST_ID + " on a host");
+                "must be at most " + ReplicaMetadata.MAX_HOST_ID + " on a host");
     }
 
     private static MemberConfiguration<?, ?, ?> newReplica(

@@ -9,8 +9,8 @@ import dev.coracle.internal.backup.HostBackupRestorer;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
@@ -314,14 +314,14 @@ public final class StoppedHost implements AutoCloseable {
                     + hosts.stream().map(host -> host.directory.path()).toList()
                     + " must be directories of one cluster");
         }
-        CatalogueState catalogue = hosts.stream()
+        GroupCatalogueState catalogue = hosts.stream()
                 .max(Comparator.comparingLong(
                         host -> host.stored.root().hardState().commit()))
                 .orElseThrow()
                 .stored
                 .catalogue();
         Map<String, StoppedHost> sources = new TreeMap<>();
-        for (CatalogueGroupRecord row : catalogue.groups().values()) {
+        for (GroupMetadata row : catalogue.groups().values()) {
             if (wanted.test(row.name())) {
                 sources.put(row.name(), bestOf(hosts, row));
             }
@@ -338,12 +338,12 @@ public final class StoppedHost implements AutoCloseable {
      * because a host that was offline may still have an older group with the same name that has since been deleted or
      * replaced.
      */
-    private boolean hasReplicaOf(CatalogueGroupRecord group) {
-        CatalogueGroupRecord own = stored.catalogue().group(group.name());
+    private boolean hasReplicaOf(GroupMetadata group) {
+        GroupMetadata own = stored.catalogue().group(group.name());
         return own != null && own.clusterId() == group.clusterId() && own.replicaOn(id()) != null;
     }
 
-    private static StoppedHost bestOf(List<StoppedHost> hosts, CatalogueGroupRecord group) throws StorageException {
+    private static StoppedHost bestOf(List<StoppedHost> hosts, GroupMetadata group) throws StorageException {
         StoppedHost best = null;
         EntryId bestLast = new EntryId(0, 0);
         StringBuilder damage = new StringBuilder();
@@ -407,7 +407,7 @@ public final class StoppedHost implements AutoCloseable {
     private void write(String group, LogContents log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {
         ClusterIdentityFile file = stored.file();
-        CatalogueGroupRecord row = stored.row(group);
+        GroupMetadata row = stored.row(group);
         GroupMemberIdentity identity = new GroupMemberIdentity(
                 file.dialect(),
                 row.clusterId(),

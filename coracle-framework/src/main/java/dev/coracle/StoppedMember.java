@@ -3,12 +3,12 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.backup.BackupDigestRangeFinder;
 import dev.coracle.internal.backup.BackupHeader;
+import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.backup.RestoredLogSummary;
-import dev.coracle.internal.backup.RestoredRevisionLimiter;
+import dev.coracle.internal.backup.RestoredStoreRevisionLimiter;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
@@ -18,9 +18,9 @@ import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.ConfigurationReplayer;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.VerifiedDigestIndexFile;
-import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.effects.state.LastEventIdFinder;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.LogFormat;
@@ -240,7 +240,7 @@ public final class StoppedMember implements AutoCloseable {
         try (DataDirectory directory = lock(world.disk(), path, logStore)) {
             directory.beginRestore();
             FileSnapshotStore snapshots = FileSnapshotStore.open(world.disk(), directory.snapshots(), GROUP);
-            BackupDigestRangeFinder agreed = new BackupDigestRangeFinder();
+            ChecksummedLogRangeFinder agreed = new ChecksummedLogRangeFinder();
             CompatibilityVersion required;
             try (LogStore log = openLog(world.disk(), directory, snapshots, logStore)) {
                 required = fill(log, streams(world, snapshots), reader, agreed);
@@ -269,7 +269,7 @@ public final class StoppedMember implements AutoCloseable {
      * order to start from the restored data.
      */
     private static CompatibilityVersion fill(
-            LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, BackupDigestRangeFinder agreed)
+            LogStore log, SnapshotStore snapshots, GroupBackupFormat.Reader reader, ChecksummedLogRangeFinder agreed)
             throws IOException, StorageException {
         log.recover(GROUP);
         long id = reader.head().id();
@@ -402,8 +402,8 @@ public final class StoppedMember implements AutoCloseable {
                 out);
     }
 
-    private VerifiedDigestIndexFile agreements() {
-        return new VerifiedDigestIndexFile(world.disk(), directory.path(), file.incarnation());
+    private VerifiedLogRangeFile agreements() {
+        return new VerifiedLogRangeFile(world.disk(), directory.path(), file.incarnation());
     }
 
     /**
@@ -462,14 +462,14 @@ public final class StoppedMember implements AutoCloseable {
                     term,
                     last.index() + 1,
                     EntryType.NORMAL,
-                    new EffectLogEntry.Release(current.clusterId()).encode())));
+                    new OutboxAndTimerLogEntry.Release(current.clusterId()).encode())));
         }
     }
 
     private void maybeAddJump(List<Entry> entries, StoreRevisions revisions, long clusterId)
             throws StartException, IOException, StorageException {
         if (revisions == StoreRevisions.SMALL) {
-            RestoredRevisionLimiter small = new RestoredRevisionLimiter(file.kind());
+            RestoredStoreRevisionLimiter small = new RestoredStoreRevisionLimiter(file.kind());
             small.readSnapshot(snapshots, recovered.snapshot());
             forEachEntry(small::readEntry);
             entries.add(small.entryAfter(entries.get(entries.size() - 1).id(), clusterId, world.timeMillis()));

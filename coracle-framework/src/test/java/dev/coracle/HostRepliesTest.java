@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.RpcCalls;
-import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.ReplicaReport;
 import java.util.HexFormat;
 import java.util.List;
@@ -46,14 +46,14 @@ class HostRepliesTest {
         assertThat(GroupLocations.readRequest(new ByteReader(HEX.parseHex(REQUEST))))
                 .isEqualTo(names);
 
-        CatalogueGroupRecord row = new CatalogueGroupRecord(
+        GroupMetadata row = new GroupMetadata(
                 5,
                 "c/1",
                 new ImmutableGroupProperties("t", "store", true),
                 77,
                 List.of(2L),
                 0,
-                List.of(new CatalogueReplicaRecord(2, 9, false)));
+                List.of(new ReplicaMetadata(2, 9, false)));
         GroupLocations locations = new GroupLocations(List.of(new GroupLocations.Location(row, 2, 4)), true);
         assertThat(HEX.formatHex(locations.encode())).isEqualTo(LOCATIONS);
         assertThat(GroupLocations.decode(HEX.parseHex(LOCATIONS + "ff"))).isEqualTo(locations);
@@ -66,7 +66,7 @@ class HostRepliesTest {
                 List.of(Member.voter(2, "h:1")),
                 List.of(new GroupStatus(
                         "a", "t", 77, GroupStatus.State.STOPPED, 3, 4, 6, 5, List.of(2L, 3L), -1, Optional.of("x"))));
-        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS + "00000000ff")).status())
+        assertThat(HostStatusRpc.decode(HEX.parseHex(STATUS + "00000000ff")).status())
                 .isEqualTo(status);
     }
 
@@ -87,13 +87,13 @@ class HostRepliesTest {
                 Optional.of("x"),
                 List.of("w"),
                 "u");
-        HostStatusCall.Content content = new HostStatusCall.Content(
+        HostStatusRpc.Content content = new HostStatusRpc.Content(
                 2,
                 List.of(Member.voter(2, "h:1")),
                 List.of(new ReplicaReport(group, List.of(2L), List.of(3L), 6, 7)),
                 List.of());
-        assertThat(HEX.formatHex(HostStatusCall.encode(content))).isEqualTo(STATUS_WITH_TIMERS + "00000000");
-        assertThat(HostStatusCall.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "00000000ff")))
+        assertThat(HEX.formatHex(HostStatusRpc.encode(content))).isEqualTo(STATUS_WITH_TIMERS + "00000000");
+        assertThat(HostStatusRpc.decode(HEX.parseHex(STATUS_WITH_WARNINGS + "00000000ff")))
                 .isEqualTo(content);
     }
 
@@ -112,11 +112,11 @@ class HostRepliesTest {
     void damagedBytesGiveAValueOrARefusal() {
         mutate(REQUEST, bytes -> GroupLocations.readRequest(new ByteReader(bytes)));
         mutate(LOCATIONS, GroupLocations::decode);
-        mutate(STATUS, HostStatusCall::decode);
-        mutate(STATUS_WITH_WARNINGS, HostStatusCall::decode);
+        mutate(STATUS, HostStatusRpc::decode);
+        mutate(STATUS_WITH_WARNINGS, HostStatusRpc::decode);
         mutate(
                 STATUS_WITH_WARNINGS + "00000001" + "0000000167" + "00000003" + "000000010000000000000002",
-                HostStatusCall::decode);
+                HostStatusRpc::decode);
     }
 
     private static void mutate(String sound, RpcCalls.Decoder<?> decoder) {

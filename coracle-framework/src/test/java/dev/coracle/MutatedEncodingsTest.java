@@ -16,7 +16,7 @@ import dev.coracle.internal.state.ConfChangeContextCodec;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.SnapshotHeader;
-import dev.coracle.internal.version.VersionCall;
+import dev.coracle.internal.version.MemberVersionRpc;
 import dev.coracle.node.Failure;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
@@ -118,9 +118,9 @@ class MutatedEncodingsTest {
         Mutations mutations = new Mutations("calls", SEED);
         mutate(
                 mutations,
-                new VersionCall.Answer(new CompatibilityVersion(3, 2), "is busy").encode(),
+                new MemberVersionRpc.Answer(new CompatibilityVersion(3, 2), "is busy").encode(),
                 ROUNDS,
-                VersionCall.Answer::decode);
+                MemberVersionRpc.Answer::decode);
         ByteWriter ticket = new ByteWriter();
         new JoinTicket(0x77, 3, 1, peers(), "store").write(ticket);
         mutate(mutations, ticket.toByteArray(), ROUNDS, bytes -> JoinTicket.read(new ByteReader(bytes)));

@@ -270,7 +270,7 @@ class ArchitectureTest {
         assertThat(pathsToTheHost("Raft")).isEmpty();
         assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ProcessEngine");
         assertThat(pathsToTheHost("internal.version.RequiredVersionRaiser"))
-                .contains("RequiredVersionRaiser > DirectoryMinimumVersion > DataDirectory");
+                .contains("RequiredVersionRaiser > DataDirectoryDowngradeGuard > DataDirectory");
     }
 
     /** Follows a class's dependencies through the framework's internal packages, until they reach a part of the host. */

@@ -1,7 +1,7 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
@@ -31,13 +31,13 @@ public record BackupGroupFilter(
      * Returns the backup header for the selected groups. Throws an {@link IllegalArgumentException} if a named group
      * does not exist.
      */
-    public HostBackupHeader headOf(CatalogueState catalogue) {
+    public HostBackupHeader headOf(GroupCatalogueState catalogue) {
         return HostBackupHeader.of(
                 catalogue, named == null ? clustersIn(catalogue).keySet() : named);
     }
 
     /** Returns whether the selection includes every group in the catalogue. */
-    public boolean covers(CatalogueState catalogue) {
+    public boolean covers(GroupCatalogueState catalogue) {
         return catalogue.groups().keySet().stream().allMatch(wanted);
     }
 
@@ -50,7 +50,7 @@ public record BackupGroupFilter(
      * Returns true if no selected group was created, deleted, restored or recovered between two states of the
      * catalogue.
      */
-    boolean isUnchanged(CatalogueState before, CatalogueState after) {
+    boolean isUnchanged(GroupCatalogueState before, GroupCatalogueState after) {
         long stillThere = after.groups().values().stream()
                 .filter(row -> row.id() >= before.nextGroup())
                 .count();
@@ -58,9 +58,9 @@ public record BackupGroupFilter(
                 && (named != null || stillThere == after.nextGroup() - before.nextGroup());
     }
 
-    private Map<String, Long> clustersIn(CatalogueState catalogue) {
+    private Map<String, Long> clustersIn(GroupCatalogueState catalogue) {
         return catalogue.groups().values().stream()
                 .filter(row -> wanted.test(row.name()))
-                .collect(Collectors.toMap(CatalogueGroupRecord::name, CatalogueGroupRecord::clusterId));
+                .collect(Collectors.toMap(GroupMetadata::name, GroupMetadata::clusterId));
     }
 }

@@ -1,6 +1,6 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,7 @@ public interface BackupHostGateway {
      * Reads the catalogue, which lists the cluster's groups. The result may be stale if no majority of the hosts could
      * confirm the read; {@link #doubts} tells whether that has happened.
      */
-    CatalogueState readCatalogue() throws IOException;
+    GroupCatalogueState readCatalogue() throws IOException;
 
     /**
      * Tells whether the list of groups for this backup may be incomplete. Returns null if the list is complete, because

@@ -4,9 +4,9 @@ import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,11 +33,11 @@ final class BackupPartTracker implements AutoCloseable {
     /** The maximum number of concurrent requests, which is well below a client's limit on pending requests. */
     private static final int REQUESTS_AT_ONCE = 256;
 
-    private record Part(CatalogueGroupRecord row, long host, boolean begun, long mark, BackupHeader head) {}
+    private record Part(GroupMetadata row, long host, boolean begun, long mark, BackupHeader head) {}
 
     /** One replica of one group. */
     private record Source(String group, long clusterId, long memberId) {
-        static Source of(CatalogueGroupRecord row, long host) {
+        static Source of(GroupMetadata row, long host) {
             return new Source(
                     row.name(),
                     row.clusterId(),
@@ -45,11 +45,11 @@ final class BackupPartTracker implements AutoCloseable {
         }
 
         @Nullable
-        CatalogueReplicaRecord in(CatalogueState catalogue) {
-            CatalogueGroupRecord row = catalogue.group(group);
-            CatalogueReplicaRecord replica = row == null || row.clusterId() != clusterId
+        ReplicaMetadata in(GroupCatalogueState catalogue) {
+            GroupMetadata row = catalogue.group(group);
+            ReplicaMetadata replica = row == null || row.clusterId() != clusterId
                     ? null
-                    : row.replicaOn(CatalogueReplicaRecord.hostOf(memberId));
+                    : row.replicaOn(ReplicaMetadata.hostOf(memberId));
             return replica != null && replica.memberId() == memberId ? replica : null;
         }
     }
@@ -93,14 +93,14 @@ final class BackupPartTracker implements AutoCloseable {
      * replicas that the catalogue no longer lists. If a replica has failed earlier, rethrows that error, unless the
      * replica was moved, replaced or deleted.
      */
-    void follow(CatalogueState catalogue) throws IOException {
+    void follow(GroupCatalogueState catalogue) throws IOException {
         requireExplained(catalogue);
         parts.values().removeIf(part -> Source.of(part.row, part.host).in(catalogue) == null);
     }
 
-    void requireExplained(CatalogueState catalogue) throws IOException {
+    void requireExplained(GroupCatalogueState catalogue) throws IOException {
         for (Map.Entry<Source, IOException> failure : unexplained.entrySet()) {
-            CatalogueReplicaRecord replica = failure.getKey().in(catalogue);
+            ReplicaMetadata replica = failure.getKey().in(catalogue);
             if (replica != null && !replica.leaving()) {
                 throw failure.getValue();
             }
@@ -113,10 +113,10 @@ final class BackupPartTracker implements AutoCloseable {
      * not run a group, the next host is tried. After a failure no other host is tried, because taking the snapshot may
      * have crashed the replica and could crash the others too.
      */
-    boolean maybeOpen(List<CatalogueGroupRecord> rows) {
+    boolean maybeOpen(List<GroupMetadata> rows) {
         for (boolean leaving : List.of(false, true)) {
             for (long host : hosts.ids()) {
-                List<CatalogueGroupRecord> there = rows.stream()
+                List<GroupMetadata> there = rows.stream()
                         .filter(row -> !has(row.name()) && row.hosts(leaving).contains(host))
                         .toList();
                 if (!there.isEmpty() && unexplained.isEmpty()) {
@@ -127,10 +127,10 @@ final class BackupPartTracker implements AutoCloseable {
         return unexplained.isEmpty();
     }
 
-    private void open(long host, List<CatalogueGroupRecord> rows) {
+    private void open(long host, List<GroupMetadata> rows) {
         used.add(host);
         renewAllBut(host);
-        Map<CatalogueGroupRecord, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
+        Map<GroupMetadata, CompletableFuture<byte[]>> replies = new LinkedHashMap<>();
         rows.forEach(row -> replies.put(row, send(host, ConsistentBackupRequest.Step.OPEN, row.name(), row.id())));
         replies.forEach((row, reply) -> {
             Source source = Source.of(row, host);
@@ -277,7 +277,7 @@ final class BackupPartTracker implements AutoCloseable {
     private static IOException failed(String group, Exception cause) {
         return new IOException(
                 "the backup of group \"" + group + "\" failed: "
-                        + CatalogueReplicaRecord.namingHosts(String.valueOf(cause.getMessage())) + ". "
+                        + ReplicaMetadata.namingHosts(String.valueOf(cause.getMessage())) + ". "
                         + HostBackupHeader.LEAVE_OUT,
                 cause);
     }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  *       new, or whose snapshot has become unavailable.
  *   <li>The backup chooses a barrier number (called a mark in the code) that no group has reached yet, and advances
  *       every group to that number. A group advances on its own if it first receives a message or an acknowledgment
- *       from a group that has passed the barrier. A {@link CatalogueChangeDelayer} delays changes to the catalogue of
+ *       from a group that has passed the barrier. A {@link GroupCatalogueChangeDelayer} delays changes to the catalogue of
  *       groups during this step.
  *   <li>If the catalogue still lists the same groups, the backup stores each group's snapshot and its log entries
  *       before the barrier. Otherwise the steps are repeated, and the existing snapshots are reused.
@@ -58,11 +58,11 @@ public final class ConsistentBackup {
     private static final long MARKS_PER_DELETION = 1 << 20;
 
     private final BackupHostGateway hosts;
-    private final CatalogueState first;
+    private final GroupCatalogueState first;
     private final BackupGroupFilter selection;
     private final BackupPartTracker parts;
-    private final Map<CatalogueGroupRecord, Integer> pauses = new HashMap<>();
-    private CatalogueState catalogue;
+    private final Map<GroupMetadata, Integer> pauses = new HashMap<>();
+    private GroupCatalogueState catalogue;
     private boolean holding;
 
     /**
@@ -72,7 +72,7 @@ public final class ConsistentBackup {
      * @param number an ID that distinguishes this backup from other backups of the same hosts
      */
     public ConsistentBackup(
-            BackupHostGateway hosts, CatalogueState catalogue, BackupGroupFilter selection, long number) {
+            BackupHostGateway hosts, GroupCatalogueState catalogue, BackupGroupFilter selection, long number) {
         this.hosts = hosts;
         this.first = catalogue;
         this.catalogue = catalogue;
@@ -135,7 +135,7 @@ public final class ConsistentBackup {
             HostBackupHeader head = selection.headOf(catalogue);
             int lastMissing = Integer.MAX_VALUE;
             for (int round = 0; round < MAX_ROUNDS; round++) {
-                List<CatalogueGroupRecord> missing = head.groups().stream()
+                List<GroupMetadata> missing = head.groups().stream()
                         .filter(group -> !parts.has(group))
                         .map(catalogue::require)
                         .toList();
@@ -179,7 +179,7 @@ public final class ConsistentBackup {
      * Takes a snapshot of each of the given groups. Returns false, after a backoff, if a group is not running and
      * another round is needed.
      */
-    private boolean maybeOpen(List<CatalogueGroupRecord> rows) throws IOException {
+    private boolean maybeOpen(List<GroupMetadata> rows) throws IOException {
         for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
             if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
                 // Some snapshots could not be taken. Continue if a catalogue change, such as a deleted group, explains
@@ -188,7 +188,7 @@ public final class ConsistentBackup {
             }
             renewHold();
         }
-        CatalogueGroupRecord absent =
+        GroupMetadata absent =
                 rows.stream().filter(row -> !parts.has(row.name())).findFirst().orElse(null);
         if (absent == null || hosts.older() != null) {
             return true;

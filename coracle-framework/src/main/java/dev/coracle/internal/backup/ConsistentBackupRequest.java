@@ -47,7 +47,7 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         CLOSE,
         /**
          * Asks the host to delay changes to the catalogue of groups during the backup, or to keep delaying them; see
-         * {@link CatalogueChangeDelayer}. Hosts of release 4d560711 support neither this step nor the constants that
+         * {@link GroupCatalogueChangeDelayer}. Hosts of release 4d560711 support neither this step nor the constants that
          * follow it.
          */
         HOLD,

@@ -5,7 +5,7 @@ import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogRetentionHolds;
@@ -89,7 +89,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     private final BiFunction<String, Long, @Nullable ConsistentBackupSource> sources;
-    private final CatalogueChangeDelayer changes;
+    private final GroupCatalogueChangeDelayer changes;
     private final MemberTiming timing;
     private final World.Worker worker;
     private final Map<Long, Cut> cuts = new ConcurrentSkipListMap<>();
@@ -112,7 +112,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
      */
     public ConsistentBackupSender(
             BiFunction<String, Long, @Nullable ConsistentBackupSource> sources,
-            CatalogueChangeDelayer changes,
+            GroupCatalogueChangeDelayer changes,
             MemberTiming timing,
             World.Worker worker) {
         this.sources = sources;
@@ -291,7 +291,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     private void mark(Part part, long mark, Reply<byte[]> reply) {
-        EffectState effects = part.source.effects();
+        OutboxAndTimerState effects = part.source.effects();
         Reply<Long> applied = ReplyCallbacks.onDone(
                 reply,
                 index -> worker.execute(() -> {

@@ -2,10 +2,10 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.leader.EffectAdminRequestHandler;
-import dev.coracle.internal.effects.leader.EffectAdminTask;
 import dev.coracle.internal.effects.leader.MessageRecipientSynchronizer;
-import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
+import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 public record ConsistentBackupSource(
         BackupSource snapshots,
         LogRetentionHolds holds,
-        EffectState effects,
-        EffectAdminRequestHandler control,
+        OutboxAndTimerState effects,
+        OutboxAdminRequestHandler control,
         LeaderRequestRouter route,
         RaftNodeHolder node,
         Log log,
@@ -51,7 +51,7 @@ public record ConsistentBackupSource(
      * Completes {@code reply} when this replica has applied the entry.
      */
     void mark(long mark, long deadlineNanos, Reply<Long> reply) {
-        EffectAdminTask task = new EffectAdminTask(EffectAdminTask.Action.MARK, "", new EffectId(0, mark, 0), control);
+        OutboxAdminTask task = new OutboxAdminTask(OutboxAdminTask.Action.MARK, "", new EffectId(0, mark, 0), control);
         new RetryingRequest<>(
                         route,
                         task,

@@ -2,7 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import java.util.Arrays;
 
 /**
@@ -12,7 +12,7 @@ import java.util.Arrays;
  * @param needsCut whether a backup must be coordinated across the groups by a {@link ConsistentBackup}. This is the
  *     case if the groups have effects (events, messages or timers), or may be created and deleted at run time
  */
-public record GroupCatalogueResponse(CatalogueState catalogue, boolean needsCut) {
+public record GroupCatalogueResponse(GroupCatalogueState catalogue, boolean needsCut) {
     /**
      * The byte that precedes the catalogue if {@code needsCut} is true. It cannot be confused with a catalogue's
      * version byte.
@@ -35,6 +35,6 @@ public record GroupCatalogueResponse(CatalogueState catalogue, boolean needsCut)
     public static GroupCatalogueResponse decode(byte[] bytes) throws MalformedException {
         boolean needsCut = bytes.length > 0 && bytes[0] == NEEDS_CUT;
         return new GroupCatalogueResponse(
-                CatalogueState.decode(Arrays.copyOfRange(bytes, needsCut ? 1 : 0, bytes.length)), needsCut);
+                GroupCatalogueState.decode(Arrays.copyOfRange(bytes, needsCut ? 1 : 0, bytes.length)), needsCut);
     }
 }

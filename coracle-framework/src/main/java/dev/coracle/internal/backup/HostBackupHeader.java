@@ -3,10 +3,10 @@ package dev.coracle.internal.backup;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.node.StorageException;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -51,26 +51,26 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
      *
      * @throws IllegalArgumentException if one of the groups is not in the catalogue
      */
-    public static HostBackupHeader of(CatalogueState catalogue, Collection<String> wanted) {
+    public static HostBackupHeader of(GroupCatalogueState catalogue, Collection<String> wanted) {
         for (String name : wanted) {
             if (catalogue.group(name) == null) {
                 throw new IllegalArgumentException("groups: there is no group \"" + name
                         + "\"; the name of a shard ends with its number, as in carts/0");
             }
         }
-        List<CatalogueGroupRecord> rows = catalogue.groups().values().stream()
+        List<GroupMetadata> rows = catalogue.groups().values().stream()
                 .filter(row -> wanted.contains(row.name()))
-                .sorted(Comparator.comparingLong(CatalogueGroupRecord::id))
+                .sorted(Comparator.comparingLong(GroupMetadata::id))
                 .toList();
         return new HostBackupHeader(
                 rows.stream()
                         .map(row -> declarationOf(row, catalogue))
                         .distinct()
                         .toList(),
-                rows.stream().map(CatalogueGroupRecord::name).toList());
+                rows.stream().map(GroupMetadata::name).toList());
     }
 
-    private static GroupDeclaration declarationOf(CatalogueGroupRecord row, CatalogueState catalogue) {
+    private static GroupDeclaration declarationOf(GroupMetadata row, GroupCatalogueState catalogue) {
         String name = row.name().split("/", -1)[0];
         return new GroupDeclaration(name, catalogue.shards().getOrDefault(name, 0), row.traits(), 0);
     }
@@ -78,7 +78,7 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
     /** Writes this header followed by each group's backup, and leaves the stream open. */
     public void write(GroupWriter writer, OutputStream target) throws IOException, StorageException {
         ByteWriter fields = new ByteWriter()
-                .bytes(CatalogueCommand.CODEC.encode(new CatalogueCommand.Declare(declarations, 0)))
+                .bytes(GroupCatalogueCommand.CODEC.encode(new GroupCatalogueCommand.Declare(declarations, 0)))
                 .int32(groups.size());
         groups.forEach(fields::text);
         byte[] bytes = fields.toByteArray();
@@ -117,7 +117,8 @@ public record HostBackupHeader(List<GroupDeclaration> declarations, List<String>
 
     static HostBackupHeader decode(byte[] bytes) throws MalformedException {
         ByteReader in = new ByteReader(bytes);
-        if (!(CatalogueCommand.CODEC.decode(in.bytes("declarations")) instanceof CatalogueCommand.Declare declare)) {
+        if (!(GroupCatalogueCommand.CODEC.decode(in.bytes("declarations"))
+                instanceof GroupCatalogueCommand.Declare declare)) {
             throw new MalformedException("declarations", "another command was found");
         }
         List<String> groups = new ArrayList<>();

@@ -6,18 +6,18 @@ import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.ConfChangeContextCodec;
@@ -129,8 +129,8 @@ public final class HostBackupRestorer {
         GroupBackupFormat.Reader first =
                 new GroupBackupFormat.Reader(streams.values().iterator().next());
         BackupHeader origin = first.head();
-        long id = Math.max(1, CatalogueReplicaRecord.hostOf(origin.id()));
-        CatalogueCommand.Declare declare = new CatalogueCommand.Declare(
+        long id = Math.max(1, ReplicaMetadata.hostOf(origin.id()));
+        GroupCatalogueCommand.Declare declare = new GroupCatalogueCommand.Declare(
                 List.copyOf(declarations.values()), world.random().nextLong());
         GroupCatalogue catalogue = new GroupCatalogue();
         catalogue.follow(ConfState.ofVoters(id));
@@ -148,8 +148,7 @@ public final class HostBackupRestorer {
                 Writer writer = new Writer(world, path, files, root.housekeeping(), id, revisions);
                 GroupBackupFormat.Reader reader = first;
                 for (Map.Entry<String, InputStream> next : streams.entrySet()) {
-                    CatalogueGroupRecord row =
-                            Objects.requireNonNull(catalogue.state().group(next.getKey()));
+                    GroupMetadata row = Objects.requireNonNull(catalogue.state().group(next.getKey()));
                     try {
                         Options wanted = Objects.requireNonNull(options.get(row.name()));
                         RestoredLogSummary restored = writer.restore(
@@ -168,7 +167,7 @@ public final class HostBackupRestorer {
                 Bytes details =
                         ConfChangeContextCodec.encode(new MemberTable.Details(origin.address(), origin.incarnation()));
                 EntryId last = writer.found(root, new EntryId(0, 0), origin, details, required);
-                byte[] command = EntryEnvelope.wrap(CatalogueCommand.CODEC.encode(declare));
+                byte[] command = EntryEnvelope.wrap(GroupCatalogueCommand.CODEC.encode(declare));
                 writer.commit(root, new Entry(last.term(), last.index() + 1, EntryType.NORMAL, command));
                 root.syncCommit();
             }
@@ -192,13 +191,13 @@ public final class HostBackupRestorer {
             heads.add(reader.head());
         }
         BackupHeader origin = heads.get(0);
-        long id = Math.max(1, CatalogueReplicaRecord.hostOf(origin.id()));
+        long id = Math.max(1, ReplicaMetadata.hostOf(origin.id()));
         try (DataDirectory directory = DataDirectory.openForHost(world.disk(), path)) {
             directory.beginRestore();
             try (HostStorage files = openFiles(path)) {
                 LogStore root = files.openLog(HostStorage.ROOT);
                 new Writer(world, path, files, root.housekeeping(), id, revisions)
-                        .foundRoot(root, origin, CatalogueState.awaiting(id, declarations.keySet()));
+                        .foundRoot(root, origin, GroupCatalogueState.awaiting(id, declarations.keySet()));
             }
             finish(directory, origin, id, CompatibilityVersion.PLACEMENT);
         }
@@ -229,13 +228,13 @@ public final class HostBackupRestorer {
 
     private void requireComplete() throws StartException {
         requireGroups();
-        if (streams.size() > CatalogueState.MAX_REPLICAS) {
+        if (streams.size() > GroupCatalogueState.MAX_REPLICAS) {
             throw refused(
                     "the backups hold " + streams.size() + " groups, and one host runs at most "
-                            + CatalogueState.MAX_REPLICAS
+                            + GroupCatalogueState.MAX_REPLICAS
                             + ". Use `cluster restore --without-groups`, let enough hosts join, and restore into the running cluster");
         }
-        RestoredRevisionLimiter.requireStore(revisions, declarations.values());
+        RestoredStoreRevisionLimiter.requireStore(revisions, declarations.values());
         for (GroupDeclaration declared : declarations.values()) {
             List<String> missing = new ArrayList<>(declared.groupNames());
             missing.removeAll(streams.keySet());
@@ -256,7 +255,7 @@ public final class HostBackupRestorer {
     private record Writer(
             World world, Path path, HostStorage files, Agent housekeeping, long id, StoreRevisions revisions) {
         /** Writes the snapshot and log of one group's replica, using the data in the group's backup. */
-        RestoredLogSummary restore(CatalogueGroupRecord row, GroupBackupFormat.Reader reader, boolean publishes)
+        RestoredLogSummary restore(GroupMetadata row, GroupBackupFormat.Reader reader, boolean publishes)
                 throws IOException, StartException, StorageException {
             long key = row.replicas().get(0).key();
             ImmutableGroupProperties traits = row.traits();
@@ -264,16 +263,15 @@ public final class HostBackupRestorer {
             SnapshotStore snapshots = CheckpointSnapshotStore.forStreams(
                     new CheckpointDirectories(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
-            RestoredRevisionLimiter small = RestoredRevisionLimiter.ifWanted(revisions, traits);
-            BackupDigestRangeFinder agreed = new BackupDigestRangeFinder();
+            RestoredStoreRevisionLimiter small = RestoredStoreRevisionLimiter.ifWanted(revisions, traits);
+            ChecksummedLogRangeFinder agreed = new ChecksummedLogRangeFinder();
             GroupBackupFormat.EntrySink entries = entry -> commit(log, agreed.take(entry));
             RestoredGroupBootstrap group =
                     new RestoredGroupBootstrap(id, small == null ? entries : small.beforeEntries(entries));
             RestoredLogSummary.Snapshots store = RestoredLogSummary.Snapshots.of(snapshots, log);
             RestoredLogSummary restored =
                     group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
-            VerifiedDigestIndexFile.ofReplica(world.disk(), files.directoryOf(key))
-                    .replace(agreed.range());
+            VerifiedLogRangeFile.ofReplica(world.disk(), files.directoryOf(key)).replace(agreed.range());
             EntryId last = found(
                     log, restored.last(), reader.head(), Bytes.EMPTY, CompatibilityVersion.ofHosts(traits.onDisk()));
             if (small != null) {
@@ -286,7 +284,7 @@ public final class HostBackupRestorer {
         }
 
         /** Initializes the root group's log with a snapshot of the given catalogue. */
-        void foundRoot(LogStore root, BackupHeader origin, CatalogueState catalogue)
+        void foundRoot(LogStore root, BackupHeader origin, GroupCatalogueState catalogue)
                 throws IOException, StorageException {
             MemberTable.Details details = new MemberTable.Details(origin.address(), origin.incarnation());
             SortedMap<Long, MemberTable.Details> members = MemberIds.byId();

@@ -14,7 +14,7 @@ import java.util.List;
 public enum RestoreStep {
     /**
      * Asks a host to plan the restore that a {@link Request} describes. The response is a
-     * {@code CatalogueCommand.Found} command, which the client later sends in the {@link #COMMIT} step.
+     * {@code GroupCatalogueCommand.Found} command, which the client later sends in the {@link #COMMIT} step.
      */
     PLAN,
     /**

@@ -5,7 +5,7 @@ import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.directory.ConfigurationReplayer;
-import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
@@ -107,7 +107,10 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
             throws IOException, StorageException {
         if (restored.required().covers(CompatibilityVersion.EFFECTS)) {
             log.accept(new Entry(
-                    last.term(), last.index() + 1, EntryType.NORMAL, new EffectLogEntry.Release(clusterId).encode()));
+                    last.term(),
+                    last.index() + 1,
+                    EntryType.NORMAL,
+                    new OutboxAndTimerLogEntry.Release(clusterId).encode()));
         }
     }
 

@@ -3,10 +3,10 @@ package dev.coracle.internal.catalogue;
 import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueCommand.Create;
-import dev.coracle.internal.catalogue.CatalogueCommand.Delete;
-import dev.coracle.internal.catalogue.CatalogueCommand.Found;
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Create;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Delete;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Found;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.raft.ConfState;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +23,7 @@ import java.util.function.Supplier;
  * when the voters change. Other groups are placed by commands. The result of a command is {@link #ACCEPTED}, or the
  * reason why the command was refused.
  */
-public final class GroupCatalogue implements StateMachine<CatalogueCommand, String> {
+public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand, String> {
     public static final String ACCEPTED = "";
 
     /** The result of a command that was planned against a state that has since changed. */
@@ -34,13 +34,13 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     /** The current state. Written only by the applier thread. */
-    private volatile CatalogueState state = CatalogueState.EMPTY;
+    private volatile GroupCatalogueState state = GroupCatalogueState.EMPTY;
 
     /**
      * Returns the state as of the last applied entry. During the log replay at startup, this may be older than a state
      * on which the host has already acted. Thread-safe.
      */
-    public CatalogueState state() {
+    public GroupCatalogueState state() {
         return state;
     }
 
@@ -56,43 +56,44 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
     }
 
     @Override
-    public String apply(CatalogueCommand command) {
-        if (command instanceof CatalogueCommand.Declare declare) {
+    public String apply(GroupCatalogueCommand command) {
+        if (command instanceof GroupCatalogueCommand.Declare declare) {
             return declare(declare, Map.of());
-        } else if (command instanceof CatalogueCommand.Place place) {
+        } else if (command instanceof GroupCatalogueCommand.Place place) {
             return declare(place.declare(), place.layouts());
         } else if (command instanceof Rearrange rearrange) {
             return rearrange(rearrange.steps());
-        } else if (command instanceof CatalogueCommand.Settle settle) {
-            publish(new CatalogueTransition(state).settle(settle.reports()));
-        } else if (command instanceof CatalogueCommand.Pause pause) {
-            publish(new CatalogueTransition(state).pause(pause.paused()));
+        } else if (command instanceof GroupCatalogueCommand.Settle settle) {
+            publish(new GroupCatalogueCommandApplier(state).settle(settle.reports()));
+        } else if (command instanceof GroupCatalogueCommand.Pause pause) {
+            publish(new GroupCatalogueCommandApplier(state).pause(pause.paused()));
         } else if (command instanceof Create create) {
             return create(create);
         } else if (command instanceof Delete delete) {
             return delete(delete);
-        } else if (command instanceof CatalogueCommand.Dropped dropped) {
-            publish(new CatalogueTransition(state).dropped(dropped.reports()));
-        } else if (command instanceof CatalogueCommand.Reserve reserve) {
+        } else if (command instanceof GroupCatalogueCommand.Dropped dropped) {
+            publish(new GroupCatalogueCommandApplier(state).dropped(dropped.reports()));
+        } else if (command instanceof GroupCatalogueCommand.Reserve reserve) {
             return publishIf(
                     reserve.firstKey() == state.nextKey(),
-                    () -> new CatalogueTransition(state).reserve(reserve.count()));
+                    () -> new GroupCatalogueCommandApplier(state).reserve(reserve.count()));
         } else if (command instanceof Found found) {
-            return publishIf(fits(found), () -> new CatalogueTransition(state).found(found));
+            return publishIf(fits(found), () -> new GroupCatalogueCommandApplier(state).found(found));
         } else {
-            publish(new CatalogueTransition(state).forget(Set.copyOf(((CatalogueCommand.Forget) command).keys())));
+            publish(new GroupCatalogueCommandApplier(state)
+                    .forget(Set.copyOf(((GroupCatalogueCommand.Forget) command).keys())));
         }
         return ACCEPTED;
     }
 
     private String rearrange(List<Rearrange.Step> steps) {
-        CatalogueState before = state;
+        GroupCatalogueState before = state;
         Set<String> names = new HashSet<>();
         List<Rearrange.Step> fitting = steps.stream()
                 .filter(step -> fits(step, before) && names.add(step.expected().name()))
                 .toList();
         if (!fitting.isEmpty()) {
-            publish(new CatalogueTransition(before).rearrange(fitting));
+            publish(new GroupCatalogueCommandApplier(before).rearrange(fitting));
         }
         return fitting.size() == steps.size() ? ACCEPTED : OUTDATED;
     }
@@ -102,16 +103,16 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
      * must be placed only on hosts that vote in the root group. The second rule ensures that a host that is being
      * removed never gets another replica.
      */
-    private static boolean fits(Rearrange.Step step, CatalogueState state) {
-        CatalogueGroupRecord row = step.expected();
+    private static boolean fits(Rearrange.Step step, GroupCatalogueState state) {
+        GroupMetadata row = step.expected();
         return row.equals(state.group(row.name()))
                 && step.layout().hosts().stream()
                         .allMatch(host ->
                                 row.replicaOn(host) != null || state.hosts().contains(host));
     }
 
-    private String declare(CatalogueCommand.Declare command, Map<String, GroupHostLayout> layouts) {
-        CatalogueState before = state;
+    private String declare(GroupCatalogueCommand.Declare command, Map<String, GroupHostLayout> layouts) {
+        GroupCatalogueState before = state;
         Set<String> names = new HashSet<>();
         for (GroupDeclaration declared : command.declarations()) {
             String conflict = names.add(declared.name())
@@ -130,18 +131,19 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
         }
         List<GroupDeclaration> missing =
                 due.stream().filter(declared -> !before.has(declared.name())).toList();
-        List<CatalogueGroupRecord> adopted = due.stream()
+        List<GroupMetadata> adopted = due.stream()
                 .flatMap(declared -> before.all(declared.name()).stream())
                 .toList();
-        CatalogueState next = new CatalogueTransition(before).declare(missing, command.seed(), layouts, adopted);
+        GroupCatalogueState next =
+                new GroupCatalogueCommandApplier(before).declare(missing, command.seed(), layouts, adopted);
         int added = next.groups().size() - before.groups().size();
         String refusal = before.lackOfRoom(added);
         if (refusal == null && layouts.isEmpty() && !hasRoom(next)) {
             refusal =
                     "groups: " + before.groups().size() + " exist and " + added + " more are declared, but a host runs"
-                            + " at most " + CatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
+                            + " at most " + GroupCatalogueState.MAX_REPLICAS + "; declare fewer groups or shards";
         } else if (refusal == null && before.hosts().isEmpty()) {
-            refusal = "no voter has an id of at most " + CatalogueReplicaRecord.MAX_HOST_ID
+            refusal = "no voter has an id of at most " + ReplicaMetadata.MAX_HOST_ID
                     + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
             // Create the groups only if the planned placement of their replicas is still valid. If it is not, no group
@@ -159,11 +161,11 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
      * Returns whether every host has room for its replicas in the state {@code next}. A host that already exceeds the
      * replica limit passes the check as long as its number of replicas does not grow.
      */
-    private boolean hasRoom(CatalogueState next) {
+    private boolean hasRoom(GroupCatalogueState next) {
         return next.hosts().stream()
                 .allMatch(host -> next.groups().census().replicasOn(host)
                         <= Math.max(
-                                CatalogueState.MAX_REPLICAS,
+                                GroupCatalogueState.MAX_REPLICAS,
                                 state.groups().census().replicasOn(host)));
     }
 
@@ -172,7 +174,7 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
                 command.firstKey() == state.nextKey()
                         && areNew(command.declare().declarations())
                         && areOnVoters(command.layouts()),
-                () -> new CatalogueTransition(state).create(command));
+                () -> new GroupCatalogueCommandApplier(state).create(command));
     }
 
     private boolean areNew(List<GroupDeclaration> declarations) {
@@ -190,13 +192,13 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
     }
 
     private String delete(Delete command) {
-        CatalogueGroupRecord first = state.first(command.name());
+        GroupMetadata first = state.first(command.name());
         return publishIf(
                 first != null
                         && first.id() == command.id()
                         && first.created() == command.created()
                         && GroupNames.setOf(command.name()).equals(command.name()),
-                () -> new CatalogueTransition(state).delete(command.name(), state.all(command.name())));
+                () -> new GroupCatalogueCommandApplier(state).delete(command.name(), state.all(command.name())));
     }
 
     /**
@@ -222,8 +224,8 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
                 && names.containsAll(added);
     }
 
-    private String publishIf(boolean fits, Supplier<CatalogueState> transition) {
-        CatalogueState next = fits ? transition.get() : null;
+    private String publishIf(boolean fits, Supplier<GroupCatalogueState> transition) {
+        GroupCatalogueState next = fits ? transition.get() : null;
         if (next == null || !hasRoom(next)) {
             return OUTDATED;
         }
@@ -238,29 +240,29 @@ public final class GroupCatalogue implements StateMachine<CatalogueCommand, Stri
      */
     public void follow(ConfState configuration) {
         List<Long> voters = configuration.voters().stream()
-                .filter(id -> id == CatalogueReplicaRecord.hostOf(id))
+                .filter(id -> id == ReplicaMetadata.hostOf(id))
                 .sorted()
                 .toList();
         if (!voters.equals(state.hosts())) {
-            publish(new CatalogueTransition(state).follow(voters));
+            publish(new GroupCatalogueCommandApplier(state).follow(voters));
         }
     }
 
-    private void publish(CatalogueState next) {
+    private void publish(GroupCatalogueState next) {
         state = next;
         listeners.forEach(Runnable::run);
     }
 
     @Override
     public PinnedState snapshot() {
-        CatalogueState pinned = state;
+        GroupCatalogueState pinned = state;
         return out -> out.write(pinned.encode());
     }
 
     @Override
     public void restore(InputStream in) throws IOException {
         try {
-            publish(CatalogueState.decode(in.readAllBytes()));
+            publish(GroupCatalogueState.decode(in.readAllBytes()));
         } catch (MalformedException e) {
             throw new IOException("the catalogue of groups cannot be read: " + e.getMessage(), e);
         }

@@ -14,8 +14,8 @@ import java.util.List;
 public record GroupDeclaration(String name, int shards, ImmutableGroupProperties traits, int since) {
     public GroupDeclaration {
         GroupNames.require("name", name);
-        if (shards < 0 || shards > CatalogueState.MAX_GROUPS) {
-            throw new IllegalArgumentException("shards: " + shards + " must be 1 to " + CatalogueState.MAX_GROUPS);
+        if (shards < 0 || shards > GroupCatalogueState.MAX_GROUPS) {
+            throw new IllegalArgumentException("shards: " + shards + " must be 1 to " + GroupCatalogueState.MAX_GROUPS);
         }
         if (since < 0) {
             throw new IllegalArgumentException("since: " + since + " must not be negative");

@@ -19,14 +19,14 @@ public record GroupRestorePlan(
     public GroupRestorePlan {
         if (!GroupNames.isGroup(group)
                 || replicas < 0
-                || replicas > CatalogueState.MAX_HOSTS
-                || CatalogueReplicaRecord.hostOf(memberId) == 0) {
+                || replicas > GroupCatalogueState.MAX_HOSTS
+                || ReplicaMetadata.hostOf(memberId) == 0) {
             throw new IllegalArgumentException("founding: its group, host or number of replicas is invalid");
         }
     }
 
     public long host() {
-        return CatalogueReplicaRecord.hostOf(memberId);
+        return ReplicaMetadata.hostOf(memberId);
     }
 
     int additions() {
@@ -37,11 +37,11 @@ public record GroupRestorePlan(
      * Returns whether this plan can still be applied, that is, whether the group has not changed in a conflicting way
      * since the plan was made. {@code row} is the group's catalogue row, or null if the group does not exist.
      */
-    public boolean fits(@Nullable CatalogueGroupRecord row) {
+    public boolean fits(@Nullable GroupMetadata row) {
         if (row == null) {
             return replaced == 0;
         }
-        CatalogueReplicaRecord survivor = row.replicaOn(host());
+        ReplicaMetadata survivor = row.replicaOn(host());
         return row.clusterId() == replaced
                 && additions() > row.additions()
                 && (seed.term() == 0 || (survivor != null && survivor.key() == seed.key()));

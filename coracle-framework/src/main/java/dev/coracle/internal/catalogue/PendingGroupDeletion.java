@@ -14,12 +14,12 @@ import java.util.List;
  * @param voters the lowest voter count that a stopped replica has reported, excluding voters that were being removed,
  *     or 0 if no replica has reported
  */
-public record PendingGroupDeletion(CatalogueGroupRecord row, List<Long> awaited, int voters) {
+public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int voters) {
     public PendingGroupDeletion {
         awaited = List.copyOf(awaited);
     }
 
-    static PendingGroupDeletion of(CatalogueGroupRecord row) {
+    static PendingGroupDeletion of(GroupMetadata row) {
         return new PendingGroupDeletion(row, row.hosts(), 0);
     }
 
@@ -60,6 +60,6 @@ public record PendingGroupDeletion(CatalogueGroupRecord row, List<Long> awaited,
     }
 
     static PendingGroupDeletion read(ByteReader in) throws MalformedException {
-        return new PendingGroupDeletion(CatalogueGroupRecord.read(in), in.ids("awaited"), in.int32("voters"));
+        return new PendingGroupDeletion(GroupMetadata.read(in), in.ids("awaited"), in.int32("voters"));
     }
 }

@@ -15,9 +15,9 @@ import dev.coracle.internal.bytes.ByteWriter;
  */
 public record ReplicaAssignment(int replicas, int minVoters, long leader, long target) {
     public ReplicaAssignment {
-        if (minVoters < 1 || minVoters > replicas || replicas > CatalogueState.MAX_HOSTS) {
+        if (minVoters < 1 || minVoters > replicas || replicas > GroupCatalogueState.MAX_HOSTS) {
             throw new IllegalArgumentException("replicas: " + replicas + " and minVoters: " + minVoters
-                    + " must be 1 to " + CatalogueState.MAX_HOSTS + ", and the second at most the first");
+                    + " must be 1 to " + GroupCatalogueState.MAX_HOSTS + ", and the second at most the first");
         }
     }
 

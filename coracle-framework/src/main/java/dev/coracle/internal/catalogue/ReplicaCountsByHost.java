@@ -23,7 +23,7 @@ public record ReplicaCountsByHost(
         return replicas.getOrDefault(host, 0);
     }
 
-    ReplicaCountsByHost with(List<CatalogueGroupRecord> removed, List<CatalogueGroupRecord> added) {
+    ReplicaCountsByHost with(List<GroupMetadata> removed, List<GroupMetadata> added) {
         ReplicaCountsByHost next =
                 new ReplicaCountsByHost(new HashMap<>(replicas), new HashMap<>(staying), new HashMap<>(leaders), 0);
         int difference = next.count(removed, -1) + next.count(added, 1);
@@ -34,10 +34,10 @@ public record ReplicaCountsByHost(
      * Adds the given rows to the counts, or subtracts them if {@code sign} is -1. Returns the change in the number of
      * groups that run on only some of the hosts.
      */
-    private int count(List<CatalogueGroupRecord> rows, int sign) {
+    private int count(List<GroupMetadata> rows, int sign) {
         int difference = 0;
-        for (CatalogueGroupRecord row : rows) {
-            for (CatalogueReplicaRecord replica : row.replicas()) {
+        for (GroupMetadata row : rows) {
+            for (ReplicaMetadata replica : row.replicas()) {
                 add(replicas, replica.host(), sign);
                 add(staying, new Share(replica.host(), row.traits().type()), replica.leaving() ? 0 : sign);
             }

@@ -46,7 +46,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
      * The most recent point-in-time view that was taken of the state machine, either to write a snapshot or to compute
      * a digest. Null if there is none. Checkpoints of the state machine's files are not tracked here.
      */
-    private @Nullable AbortablePinnedState pin;
+    private @Nullable AbortableStateSnapshot pin;
 
     private volatile long fileBytes;
 
@@ -74,7 +74,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
             Consumer<StorageException> stop,
             World.Worker worker,
             long electionNanos,
-            PeerStorageModes others,
+            PeerStorageTypeProvider others,
             MemberLogger log) {}
 
     public DiskStateMachineManager(
@@ -298,7 +298,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
     }
 
     private StateMachine.PinnedState revocable(StateMachine.PinnedState state) {
-        pin = new AbortablePinnedState(state);
+        pin = new AbortableStateSnapshot(state);
         return pin;
     }
 

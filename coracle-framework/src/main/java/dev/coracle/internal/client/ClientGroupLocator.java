@@ -3,7 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.Member;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RequestRetryQueue;
@@ -27,7 +27,7 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
      * The group's catalogue row, which says where the group runs. {@code rootId} is the cluster ID of the hosts that
      * reported the row.
      */
-    private record Place(long rootId, CatalogueGroupRecord row) {}
+    private record Place(long rootId, GroupMetadata row) {}
 
     private final ExpectedGroupDescriptor expected;
     private final ClientClusterBinding cluster;
@@ -73,7 +73,7 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
      * Returns whether {@code row} describes a group that was created later than the group that this locator first found
      * under the same name.
      */
-    boolean precedes(CatalogueGroupRecord row) {
+    boolean precedes(GroupMetadata row) {
         Place known = first;
         return known != null && known.rootId == cluster.id() && known.row.id() < row.id();
     }

@@ -5,9 +5,9 @@ import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.World;
 import dev.coracle.internal.base.ClusterKindMatcher;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.CodecTaskQueue;
@@ -98,7 +98,7 @@ public final class GroupRouteCache {
             return locator.members().stream()
                     .filter(host -> hint == RawNode.NONE
                             ? host.role() == Member.Role.LEADER
-                            : host.id() == CatalogueReplicaRecord.hostOf(hint))
+                            : host.id() == ReplicaMetadata.hostOf(hint))
                     .findFirst()
                     .orElse(null);
         }
@@ -157,7 +157,7 @@ public final class GroupRouteCache {
      * Returns the tracker through which administrative requests are sent to a group. Such requests contain no
      * application commands, so the caller need not supply the group's type.
      */
-    PendingRequestTracker forOperator(CatalogueGroupRecord row) {
+    PendingRequestTracker forOperator(GroupMetadata row) {
         ExpectedGroupDescriptor any =
                 new ExpectedGroupDescriptor(row.name(), row.traits().type(), ClusterKindMatcher.NONE, "", 0);
         synchronized (groups) {

@@ -8,8 +8,8 @@ import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.backup.GroupCatalogueResponse;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
@@ -39,7 +39,7 @@ public final class HostBackupDownloader {
             "the backup's list of groups is unconfirmed, since the hosts have no majority: it lacks any group that only the silent hosts know";
 
     private final MemberAdminClient calls;
-    private final CatalogueState catalogue;
+    private final GroupCatalogueState catalogue;
 
     /**
      * The address of each host by ID, as of the last read of the catalogue. The host that supplied the catalogue comes
@@ -82,8 +82,8 @@ public final class HostBackupDownloader {
         addresses.put(idOf(found), found.address());
         found.list().members().forEach(host -> addresses.putIfAbsent(host.id(), host.address()));
         if (unconfirmed || !found.knowsLeader()) {
-            HostCatalogueCopies known = HostCatalogueCopies.ask(calls, found, addresses);
-            CatalogueState latest = known.latest();
+            GroupCatalogueResponses known = GroupCatalogueResponses.ask(calls, found, addresses);
+            GroupCatalogueState latest = known.latest();
             if (latest != null && (unconfirmed || !known.majorityRuns())) {
                 return acceptUnconfirmed(latest);
             }
@@ -93,8 +93,8 @@ public final class HostBackupDownloader {
         } catch (IOException e) {
             // Fall back to the hosts' local catalogues. The hosts may have just lost their leader, or be partitioned
             // from each other.
-            HostCatalogueCopies known = HostCatalogueCopies.ask(calls, found, addresses);
-            CatalogueState latest = known.latest();
+            GroupCatalogueResponses known = GroupCatalogueResponses.ask(calls, found, addresses);
+            GroupCatalogueState latest = known.latest();
             if (latest == null || (known.majorityRuns() && found.knowsLeader())) {
                 throw e;
             }
@@ -102,7 +102,7 @@ public final class HostBackupDownloader {
         }
     }
 
-    private GroupCatalogueResponse acceptUnconfirmed(CatalogueState latest) {
+    private GroupCatalogueResponse acceptUnconfirmed(GroupCatalogueState latest) {
         unconfirmed = true;
         return new GroupCatalogueResponse(latest, true);
     }
@@ -189,7 +189,7 @@ public final class HostBackupDownloader {
         private final Set<String> older = ConcurrentHashMap.newKeySet();
 
         @Override
-        public CatalogueState readCatalogue() throws IOException {
+        public GroupCatalogueState readCatalogue() throws IOException {
             return read().catalogue();
         }
 
@@ -272,7 +272,7 @@ public final class HostBackupDownloader {
      * too.
      */
     private void fetchGroup(String group, OutputStream out) throws IOException {
-        CatalogueGroupRecord row = catalogue.group(group);
+        GroupMetadata row = catalogue.group(group);
         if (row == null) {
             throw new IOException(
                     "there is no group \"" + group + "\"; the name of a shard ends with its number, as in carts/0");
@@ -310,7 +310,7 @@ public final class HostBackupDownloader {
      * may belong to a newer group with the same name. That group's type may differ from the type that the backup
      * records.
      */
-    private void requireNoSuccessor(MembersReply host, CatalogueGroupRecord row) throws IOException {
+    private void requireNoSuccessor(MembersReply host, GroupMetadata row) throws IOException {
         byte[] request = GroupLocations.request(List.of(row.name()));
         GroupLocations reply = SnapshotDownloadStream.await(calls.run(
                 calls.timeout(),

@@ -8,10 +8,10 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
-import dev.coracle.internal.effects.leader.EffectAdminClient;
+import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostedGroupAdminClient {
     /** A group's location, together with the list of hosts at the time of the lookup. */
     private record Located(MembersReply hosts, GroupLocations.Location location) {
-        CatalogueGroupRecord row() {
+        GroupMetadata row() {
             return location.row();
         }
 
@@ -49,7 +49,7 @@ public final class HostedGroupAdminClient {
         List<Member> members() {
             List<Member> members = new ArrayList<>();
             for (Member host : hosts.list().members()) {
-                CatalogueReplicaRecord replica = row().replicaOn(host.id());
+                ReplicaMetadata replica = row().replicaOn(host.id());
                 if (replica != null) {
                     Member.Role role = host.id() == location.leaderHost() ? Member.Role.LEADER : Member.Role.VOTER;
                     members.add(new Member(replica.memberId(), host.address(), role));
@@ -60,12 +60,12 @@ public final class HostedGroupAdminClient {
 
         Member on(long host) {
             return members().stream()
-                    .filter(member -> CatalogueReplicaRecord.hostOf(member.id()) == host)
+                    .filter(member -> ReplicaMetadata.hostOf(member.id()) == host)
                     .findFirst()
                     .orElseThrow(() -> failure(MemberIds.nameOf(host) + " has no replica of \"" + row().name()
                             + "\"; the hosts that have one are "
                             + members().stream()
-                                    .map(member -> CatalogueReplicaRecord.hostOf(member.id()))
+                                    .map(member -> ReplicaMetadata.hostOf(member.id()))
                                     .toList()));
         }
     }
@@ -169,8 +169,8 @@ public final class HostedGroupAdminClient {
     }
 
     public EffectsControl effects(String name) {
-        return new EffectAdminClient(
-                new EffectAdminClient.Sender() {
+        return new OutboxAdminClient(
+                new OutboxAdminClient.Sender() {
                     @Override
                     public <A, T extends @Nullable Object> CompletableFuture<T> send(
                             LeaderTask<A> task, Function<A, T> result) {
@@ -182,7 +182,7 @@ public final class HostedGroupAdminClient {
                                             requests.route(),
                                             task,
                                             deadlineNanos,
-                                            EffectAdminClient.explaining(task, completing(answer, requests)))
+                                            OutboxAdminClient.explaining(task, completing(answer, requests)))
                                     .begin();
                             return answer.thenApply(result);
                         });
@@ -204,14 +204,14 @@ public final class HostedGroupAdminClient {
                 future::complete, failure -> future.completeExceptionally(requests.exception(failure)));
     }
 
-    private static Verification byHosts(Verification found, CatalogueGroupRecord row) {
+    private static Verification byHosts(Verification found, GroupMetadata row) {
         Map<Long, String> digests = MemberIds.byId();
-        found.digests().forEach((member, digest) -> digests.put(CatalogueReplicaRecord.hostOf(member), digest));
+        found.digests().forEach((member, digest) -> digests.put(ReplicaMetadata.hostOf(member), digest));
         List<String> problems = found.problems().stream().map(row::namingHosts).toList();
         return new Verification(
                 found.index(),
                 digests,
-                found.differing().stream().map(CatalogueReplicaRecord::hostOf).toList(),
+                found.differing().stream().map(ReplicaMetadata::hostOf).toList(),
                 found.pinningChecked(),
                 problems);
     }
@@ -242,6 +242,6 @@ public final class HostedGroupAdminClient {
     }
 
     private static CompletionException failure(String text) {
-        return new CompletionException(new IOException(CatalogueReplicaRecord.namingHosts(text)));
+        return new CompletionException(new IOException(ReplicaMetadata.namingHosts(text)));
     }
 }

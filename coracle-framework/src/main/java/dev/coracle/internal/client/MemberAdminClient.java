@@ -28,9 +28,9 @@ import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
-import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.HostStatusRpc;
+import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.internal.status.SafeStopEvaluator;
-import dev.coracle.internal.status.StatusCall;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -126,7 +126,7 @@ public final class MemberAdminClient {
                                 ? SafeStopEvaluator.ofHost(
                                         id,
                                         reports,
-                                        host -> HostStatusCall.ask(
+                                        host -> HostStatusRpc.ask(
                                                 caller,
                                                 found.clusterId(),
                                                 host.id(),
@@ -161,9 +161,9 @@ public final class MemberAdminClient {
 
     private CompletableFuture<List<MemberReport>> reports(MembersReply found) {
         // Use a shorter timeout, so that an unresponsive member is reported as such before the whole request times out.
-        Duration statusTimeout = Collections.min(List.of(StatusCall.TIMEOUT, timeout.dividedBy(2)));
+        Duration statusTimeout = Collections.min(List.of(MemberStatusRpc.TIMEOUT, timeout.dividedBy(2)));
         List<CompletableFuture<MemberReport>> reports = found.list().members().stream()
-                .map(member -> StatusCall.ask(caller, found.clusterId(), member, statusTimeout))
+                .map(member -> MemberStatusRpc.ask(caller, found.clusterId(), member, statusTimeout))
                 .toList();
         return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
                 .thenApply(done -> reports.stream().map(CompletableFuture::join).toList());
@@ -181,8 +181,8 @@ public final class MemberAdminClient {
 
     CompletableFuture<HostStatus> askHost(long clusterId, String address) {
         return callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
-                .thenApply(RpcCalls.decoding(address, HostStatusCall::decode))
-                .thenApply(HostStatusCall.Content::status)
+                .thenApply(RpcCalls.decoding(address, HostStatusRpc::decode))
+                .thenApply(HostStatusRpc.Content::status)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
     }
 

@@ -9,12 +9,12 @@ import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.backup.RestoredLogSummary;
-import dev.coracle.internal.backup.RestoredRevisionLimiter;
+import dev.coracle.internal.backup.RestoredStoreRevisionLimiter;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueCommand.Found;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Found;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
@@ -103,12 +103,12 @@ public final class OnlineRestoreClient {
             Consumer<LastEvent> listener)
             throws IOException {
         byte[] reply = call(0, request.write(RestoreStep.PLAN.to(0)).int64(leftNanos()));
-        if (!(CatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
+        if (!(GroupCatalogueCommand.CODEC.decode(reply) instanceof Found plan)) {
             throw new IOException(hosts.address() + " has answered without a plan");
         }
         CompatibilityVersion required = CompatibilityVersion.NONE;
         try {
-            RestoredRevisionLimiter.requireStore(revisions, plan.declarations());
+            RestoredStoreRevisionLimiter.requireStore(revisions, plan.declarations());
             terms.ask();
             Iterator<GroupRestorePlan> foundings = plan.foundings().iterator();
             Iterator<Boolean> each = wanted.iterator();
@@ -143,7 +143,7 @@ public final class OnlineRestoreClient {
                 0,
                 RestoreStep.COMMIT
                         .to(0)
-                        .bytes(CatalogueCommand.CODEC.encode(
+                        .bytes(GroupCatalogueCommand.CODEC.encode(
                                 new Found(plan.declarations(), plan.foundings(), required.application())))
                         .int64(leftNanos()));
         lastEvents.forEach(listener);
@@ -216,7 +216,7 @@ public final class OnlineRestoreClient {
                 begun.add(founding.seed().key());
             }
         });
-        RestoredRevisionLimiter small = RestoredRevisionLimiter.ifWanted(revisions, traits);
+        RestoredStoreRevisionLimiter small = RestoredStoreRevisionLimiter.ifWanted(revisions, traits);
         RestoredGroupBootstrap group =
                 new RestoredGroupBootstrap(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
         RestoredLogSummary restored =

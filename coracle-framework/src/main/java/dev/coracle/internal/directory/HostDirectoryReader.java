@@ -2,11 +2,11 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.NativeLogFormat;
@@ -100,7 +100,7 @@ public final class HostDirectoryReader {
             if (data != null
                     && data.length > 0
                     && EntryEnvelope.decode(data) instanceof EntryEnvelope.Command command) {
-                catalogue.apply(CatalogueCommand.CODEC.decode(command.payload()));
+                catalogue.apply(GroupCatalogueCommand.CODEC.decode(command.payload()));
             }
         } catch (MalformedException | IllegalArgumentException e) {
             throw new IOException("entry " + entry.index() + " is unknown: " + e.getMessage(), e);
@@ -120,7 +120,7 @@ public final class HostDirectoryReader {
         return root;
     }
 
-    public CatalogueState catalogue() {
+    public GroupCatalogueState catalogue() {
         return catalogue.state();
     }
 
@@ -135,14 +135,14 @@ public final class HostDirectoryReader {
     /** Returns the names of the groups that have a replica on this host, in order of creation. */
     public List<String> groups() {
         return catalogue().groupsOn(file.id()).stream()
-                .sorted(Comparator.comparingLong(CatalogueGroupRecord::id))
-                .map(CatalogueGroupRecord::name)
+                .sorted(Comparator.comparingLong(GroupMetadata::id))
+                .map(GroupMetadata::name)
                 .toList();
     }
 
     /** Returns the catalogue row of one of the {@link #groups}. */
-    public CatalogueGroupRecord row(String group) {
-        CatalogueGroupRecord row = catalogue().group(group);
+    public GroupMetadata row(String group) {
+        GroupMetadata row = catalogue().group(group);
         if (row == null) {
             throw new IllegalArgumentException(noSuchGroup(group));
         }
@@ -150,8 +150,8 @@ public final class HostDirectoryReader {
     }
 
     /** Returns this host's replica of one of the {@link #groups}. */
-    public CatalogueReplicaRecord replica(String group) {
-        CatalogueReplicaRecord replica = row(group).replicaOn(file.id());
+    public ReplicaMetadata replica(String group) {
+        ReplicaMetadata replica = row(group).replicaOn(file.id());
         if (replica == null) {
             throw new IllegalArgumentException(noSuchGroup(group));
         }

@@ -6,8 +6,8 @@ import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.effects.leader.EffectReportCodec;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.effects.leader.OutboxAndTimerReportCodec;
 import dev.coracle.internal.hosts.admin.GroupAdminServices;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
@@ -37,12 +37,12 @@ record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
     }
 
     private void delete(ByteReader in, Responder responder) throws MalformedException {
-        Reply<DeletionReport> reply = HostCallDispatcher.answering(responder, EffectReportCodec::encode);
+        Reply<DeletionReport> reply = HostCallDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
         admin.deleter().delete(in.text("group"), deadline(in), reply);
     }
 
     private void findGaps(ByteReader in, Responder responder) throws MalformedException {
-        Reply<GapReport> reply = HostCallDispatcher.answering(responder, EffectReportCodec::encode);
+        Reply<GapReport> reply = HostCallDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
         admin.gaps().find(in.bool("accepts"), deadline(in), reply);
     }
 
@@ -85,12 +85,13 @@ record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
                         .plan(
                                 RestoreStep.Request.read(in),
                                 deadline(in),
-                                HostCallDispatcher.answering(responder, CatalogueCommand.CODEC::encode));
+                                HostCallDispatcher.answering(responder, GroupCatalogueCommand.CODEC::encode));
             } else if (step == RestoreStep.TERMS) {
                 responder.answer(admin.survivors().terms());
             } else if (step != RestoreStep.COMMIT) {
                 admin.seeds().handle(step, in, done);
-            } else if (CatalogueCommand.CODEC.decode(in.bytes("plan")) instanceof CatalogueCommand.Found plan) {
+            } else if (GroupCatalogueCommand.CODEC.decode(in.bytes("plan"))
+                    instanceof GroupCatalogueCommand.Found plan) {
                 admin.restores().commit(plan, deadline(in), done);
             } else {
                 throw new MalformedException("plan", "another command was found");

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts;
 
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import java.util.List;
@@ -31,9 +31,9 @@ public record GroupDeclarations(List<Declared> all, List<GroupTypeSettings<?, ?,
     }
 
     public GroupDeclarations withShards(String name, GroupTypeSettings<?, ?, ?> type, int count) {
-        if (count < 1 || count > CatalogueState.MAX_GROUPS) {
+        if (count < 1 || count > GroupCatalogueState.MAX_GROUPS) {
             throw new IllegalArgumentException("shards: the count " + count + " of \"" + name + "\" must be from 1 to "
-                    + CatalogueState.MAX_GROUPS);
+                    + GroupCatalogueState.MAX_GROUPS);
         }
         return with("shards", new Declared(name, type, count));
     }
@@ -53,14 +53,14 @@ public record GroupDeclarations(List<Declared> all, List<GroupTypeSettings<?, ?,
         List<Declared> more = Stream.concat(all.stream(), Stream.of(added)).toList();
         int groups = count(more.stream());
         int onEveryHost = count(more.stream().filter(each -> each.type().template().replicas == 0));
-        if (onEveryHost > CatalogueState.MAX_REPLICAS) {
+        if (onEveryHost > GroupCatalogueState.MAX_REPLICAS) {
             throw new IllegalArgumentException(
                     field + ": \"" + added.name() + "\" makes " + onEveryHost + " groups, and a host runs at most "
-                            + CatalogueState.MAX_REPLICAS + "; give their types a number of replicas");
+                            + GroupCatalogueState.MAX_REPLICAS + "; give their types a number of replicas");
         }
-        if (groups > CatalogueState.MAX_GROUPS) {
+        if (groups > GroupCatalogueState.MAX_GROUPS) {
             throw new IllegalArgumentException(field + ": \"" + added.name() + "\" makes " + groups
-                    + " groups, and a cluster has at most " + CatalogueState.MAX_GROUPS);
+                    + " groups, and a cluster has at most " + GroupCatalogueState.MAX_GROUPS);
         }
         return new GroupDeclarations(more, types);
     }

@@ -8,9 +8,9 @@ import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.backup.ConsistentBackupSender;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.hosts.admin.GroupAdminServices;
@@ -33,7 +33,7 @@ import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.process.MultiGroupHostingHooks;
-import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.Membership;
@@ -160,7 +160,7 @@ final class HostAssembler implements MultiGroupHostingHooks {
     }
 
     @Override
-    public LeaderMembershipPolicy leaderRules() {
+    public MembershipChangePolicy leaderRules() {
         return new RootGroupMembershipPolicy(catalogue, () -> parts().placement());
     }
 
@@ -196,7 +196,7 @@ final class HostAssembler implements MultiGroupHostingHooks {
                 resources.timing);
         HostPlacementServices placement = new HostPlacementServices(
                 catalogue,
-                (GroupEngine<CatalogueCommand, String, ?>) root,
+                (GroupEngine<GroupCatalogueCommand, String, ?>) root,
                 resources,
                 replicaCounts,
                 !(settings.zone + settings.leaderZone).isEmpty(),
@@ -294,7 +294,7 @@ final class HostAssembler implements MultiGroupHostingHooks {
      * Starts and stops this host's replicas to match a catalogue state. If the state contradicts a group declaration of
      * the application, the host is stopped instead, because keys could otherwise be routed to the wrong shards.
      */
-    private void follow(CatalogueState state) {
+    private void follow(GroupCatalogueState state) {
         MemberLifecycle lifecycle = parts().resources().lifecycle;
         String conflict = declared.conflict(state);
         if (conflict != null) {

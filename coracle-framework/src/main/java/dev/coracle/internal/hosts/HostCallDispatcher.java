@@ -4,7 +4,7 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.member.GroupCallDispatcher;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
@@ -74,9 +74,9 @@ final class HostCallDispatcher implements CallHandler {
     static <T> Reply<T> answering(Responder responder, Function<T, byte[]> encoder) {
         return ReplyCallbacks.of(result -> responder.answer(encoder.apply(result)), failure -> {
             if (failure.certainty() == Failure.Certainty.UNKNOWN) {
-                responder.unknown(CatalogueReplicaRecord.namingHosts(failure.text()));
+                responder.unknown(ReplicaMetadata.namingHosts(failure.text()));
             } else {
-                responder.refuse(CatalogueReplicaRecord.namingHosts(failure.text()));
+                responder.refuse(ReplicaMetadata.namingHosts(failure.text()));
             }
         });
     }

@@ -5,10 +5,10 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
@@ -20,7 +20,7 @@ import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
-import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
@@ -44,7 +44,7 @@ final class HostCallHandler {
     /** How long a status request waits for a replica's Raft node. */
     private static final long STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Supplier<CatalogueState> catalogue;
+    private final Supplier<GroupCatalogueState> catalogue;
     private final RaftNodeHolder root;
     private final MembershipView hosts;
     private final ReplicaSet replicas;
@@ -53,7 +53,7 @@ final class HostCallHandler {
     private final Clock clock;
 
     HostCallHandler(
-            Supplier<CatalogueState> catalogue,
+            Supplier<GroupCatalogueState> catalogue,
             RaftNodeHolder root,
             MembershipView hosts,
             ReplicaSet replicas,
@@ -105,7 +105,7 @@ final class HostCallHandler {
 
     /** Returns whether this host has declared a group that the catalogue has not recorded yet. */
     private boolean awaitsRecord(String name) {
-        CatalogueState state = catalogue.get();
+        GroupCatalogueState state = catalogue.get();
         ReplicaSlot slot = replicas.slot(name);
         return slot != null
                 && slot.row() == null
@@ -114,10 +114,10 @@ final class HostCallHandler {
     }
 
     private List<GroupLocations.Location> find(List<String> names) {
-        CatalogueState state = catalogue.get();
+        GroupCatalogueState state = catalogue.get();
         List<GroupLocations.Location> found = new ArrayList<>();
         for (String name : names) {
-            CatalogueGroupRecord row = state.group(name);
+            GroupMetadata row = state.group(name);
             if (row != null) {
                 int shards = state.shards().getOrDefault(name.substring(0, Math.max(0, name.indexOf('/'))), 0);
                 found.add(new GroupLocations.Location(row, leaderHost(name), shards));
@@ -129,9 +129,7 @@ final class HostCallHandler {
     private long leaderHost(String group) {
         ReplicaSlot slot = replicas.slot(group);
         GroupEngine<?, ?, ?> running = slot == null ? null : slot.running();
-        return running == null
-                ? 0
-                : CatalogueReplicaRecord.hostOf(running.node().leader());
+        return running == null ? 0 : ReplicaMetadata.hostOf(running.node().leader());
     }
 
     private void status(Responder responder) {
@@ -139,8 +137,8 @@ final class HostCallHandler {
                 .thenAccept(samples -> {
                     List<ReplicaReport> all =
                             samples.stream().map(ReplicaStatusSample::report).toList();
-                    responder.answer(HostStatusCall.encode(
-                            HostStatusCall.Content.of(root.id(), hosts.members(), all, catalogue.get())));
+                    responder.answer(HostStatusRpc.encode(
+                            HostStatusRpc.Content.of(root.id(), hosts.members(), all, catalogue.get())));
                 });
     }
 

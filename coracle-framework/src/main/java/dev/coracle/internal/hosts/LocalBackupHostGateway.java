@@ -5,9 +5,9 @@ import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.backup.ConsistentBackupSender;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.node.Reply;
 import java.io.IOException;
@@ -20,12 +20,12 @@ import java.util.function.Consumer;
  * own groups.
  */
 record LocalBackupHostGateway(
-        PendingRequestTracker requests, long id, CatalogueEditor editor, ConsistentBackupSender cuts)
+        PendingRequestTracker requests, long id, GroupCatalogueUpdater editor, ConsistentBackupSender cuts)
         implements BackupHostGateway {
     @Override
-    public CatalogueState readCatalogue() throws IOException {
+    public GroupCatalogueState readCatalogue() throws IOException {
         long deadlineNanos = editor.timing().requestDeadlineNanos();
-        return SnapshotDownloadStream.await(this.<CatalogueState>request(
+        return SnapshotDownloadStream.await(this.<GroupCatalogueState>request(
                 reply -> editor.catchUp(deadlineNanos, editor.bounded(deadlineNanos, reply))));
     }
 

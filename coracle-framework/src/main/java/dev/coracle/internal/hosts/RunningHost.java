@@ -13,9 +13,9 @@ import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.ConsistentBackupSender;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.admin.GroupAdminServices;
@@ -31,9 +31,9 @@ import dev.coracle.internal.process.ProcessEngine;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.HostStatusRpc;
+import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.internal.status.SafeStopEvaluator;
-import dev.coracle.internal.status.StatusCall;
 import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -84,7 +84,7 @@ public final class RunningHost {
      * @param onReplicaStarted called with each replica whose Raft node has started
      */
     public static RunningHost start(
-            MemberConfiguration<CatalogueCommand, String, GroupCatalogue> settings,
+            MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> settings,
             GroupDeclarations declarations,
             BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica,
             Consumer<GroupEngine<?, ?, ?>> onReplicaStarted,
@@ -96,7 +96,7 @@ public final class RunningHost {
                 settings.reservedRequestBytes,
                 world.random().nextLong());
         settings.budgets = budgets.forGroup(HostStorage.ROOT);
-        MemberConfiguration<CatalogueCommand, String, GroupCatalogue> ofRoot = settings.copy();
+        MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> ofRoot = settings.copy();
         ofRoot.skippedEntries = List.of();
         if (ofRoot.storageObserver instanceof GuardedStorageObserver observer) {
             ofRoot.storageObserver = observer.forRootGroup();
@@ -194,7 +194,7 @@ public final class RunningHost {
      * Writes a backup of this host's replicas. The backup is consistent across groups: it contains no received message
      * whose sending it lacks.
      */
-    public void backupAtOneMoment(CatalogueState catalogue, BackupGroupFilter selection, OutputStream out)
+    public void backupAtOneMoment(GroupCatalogueState catalogue, BackupGroupFilter selection, OutputStream out)
             throws IOException, StorageException {
         new ConsistentBackup(
                         new LocalBackupHostGateway(root.requests(), root.node().id(), placement.editor(), cuts),
@@ -270,7 +270,7 @@ public final class RunningHost {
     /** Returns the status of every host that responds. The future never fails. */
     public CompletableFuture<List<HostStatus>> statusOfAll() {
         RequestPromise<List<HostStatus>> promise = root.callbacks().newUnguardedPromise();
-        Duration timeout = Collections.min(List.of(root.requests().timeout(), StatusCall.TIMEOUT));
+        Duration timeout = Collections.min(List.of(root.requests().timeout(), MemberStatusRpc.TIMEOUT));
         List<CompletableFuture<Optional<HostStatus>>> answers = root.view().members().stream()
                 .map(host -> groupsOf(host, timeout)
                         .thenApply(content -> Optional.of(content.status()))
@@ -283,12 +283,12 @@ public final class RunningHost {
         return promise;
     }
 
-    private CompletableFuture<HostStatusCall.Content> groupsOf(Member host, Duration timeout) {
+    private CompletableFuture<HostStatusRpc.Content> groupsOf(Member host, Duration timeout) {
         if (host.id() != root.node().id()) {
-            return HostStatusCall.ask(root.context().caller(), 0, host.id(), host.address(), timeout);
+            return HostStatusRpc.ask(root.context().caller(), 0, host.id(), host.address(), timeout);
         }
         return reports.ask(replicas.own(), resources.timing.nanoTime() + timeout.toNanos())
-                .thenApply(samples -> HostStatusCall.Content.of(
+                .thenApply(samples -> HostStatusRpc.Content.of(
                         host.id(),
                         root.view().members(),
                         samples.stream().map(ReplicaStatusSample::report).toList(),

@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -153,7 +153,7 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
     }
 
     @Override
-    public @Nullable ReplicaStartSettings planFor(CatalogueGroupRecord row) {
+    public @Nullable ReplicaStartSettings planFor(GroupMetadata row) {
         GroupTypeSettings<?, ?, ?> type = types.get(row.traits().type());
         if (type != null) {
             return plan(type, row.name());
@@ -172,7 +172,7 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
      * first contradiction, or null if there is none.
      */
     @Nullable
-    String conflict(CatalogueState state) {
+    String conflict(GroupCatalogueState state) {
         return entries.stream()
                 .map(state::conflict)
                 .filter(Objects::nonNull)

@@ -2,7 +2,7 @@ package dev.coracle.internal.inspect;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ClusterKindMatcher;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.HostDirectoryReader;
@@ -174,7 +174,7 @@ public final class MetadataPrinter {
                 .map(id -> {
                     String address = file == null || raw
                             ? null
-                            : file.peers().get(found.group() == null ? id : CatalogueReplicaRecord.hostOf(id));
+                            : file.peers().get(found.group() == null ? id : ReplicaMetadata.hostOf(id));
                     return Long.toUnsignedString(id) + (address == null ? "" : "@" + address);
                 })
                 .collect(Collectors.joining(" ", "[", "]"));

@@ -2,7 +2,7 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
+import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
 import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
@@ -55,7 +55,7 @@ public interface GroupStorage {
      * Returns the persistent record of the log entries whose effects (events, messages and timers) this member has
      * verified against the checksums in the log.
      */
-    VerifiedDigestIndexStore agreements();
+    VerifiedLogRangeStore agreements();
 
     /** Returns the free disk space in bytes, or -1 if unknown. May block. */
     long usableBytes();

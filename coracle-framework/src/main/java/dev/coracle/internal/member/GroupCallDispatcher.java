@@ -11,8 +11,8 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
 import dev.coracle.internal.effects.leader.ClockSkewMonitor;
-import dev.coracle.internal.effects.leader.DigestMismatchPoller;
 import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.LeaderTaskCodec;
@@ -22,7 +22,7 @@ import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberStatusProvider;
-import dev.coracle.internal.status.StatusCall;
+import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.internal.verify.LocalStateDigester;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -40,7 +40,7 @@ public final class GroupCallDispatcher {
     private final SnapshotTaker snapshots;
     private final LocalStateDigester digest;
     private final ClockSkewMonitor clocks;
-    private final DigestMismatchPoller changes;
+    private final ChecksumMismatchResolver changes;
     private final World.Worker worker;
     private final MemberTiming timing;
 
@@ -53,7 +53,7 @@ public final class GroupCallDispatcher {
             SnapshotTaker snapshots,
             LocalStateDigester digest,
             ClockSkewMonitor clocks,
-            DigestMismatchPoller changes,
+            ChecksumMismatchResolver changes,
             World.Worker worker,
             MemberTiming timing) {
         this.identity = identity;
@@ -118,8 +118,8 @@ public final class GroupCallDispatcher {
                 timing.requestDeadlineNanos(),
                 orRefusal(
                         responder,
-                        status ->
-                                worker.execute(() -> responder.answer(StatusCall.encode(localStatus.report(status))))));
+                        status -> worker.execute(
+                                () -> responder.answer(MemberStatusRpc.encode(localStatus.report(status))))));
     }
 
     private void members(Responder responder) {
@@ -154,7 +154,7 @@ public final class GroupCallDispatcher {
 
     private void confirmApplied(Responder responder) {
         if (changes.delaysPromotion()) {
-            responder.unknown(MemberIds.nameOf(node.id()) + ": " + DigestMismatchPoller.UNREADY);
+            responder.unknown(MemberIds.nameOf(node.id()) + ": " + ChecksumMismatchResolver.UNREADY);
         } else {
             responder.answer(new byte[0]);
         }

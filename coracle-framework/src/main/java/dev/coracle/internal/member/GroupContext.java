@@ -7,7 +7,7 @@ import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
 public interface GroupContext {
     /** The parts of a group's behavior that differ between Coracle's native protocol and the raft-rs protocol. */
     record DialectRules(
-            LogFormat format, LeaderMembershipPolicy leaderRules, ThirdPartyLeaderForwarder foreignLeaders) {}
+            LogFormat format, MembershipChangePolicy leaderRules, ThirdPartyLeaderForwarder foreignLeaders) {}
 
     GroupMemberIdentity identity();
 

@@ -7,7 +7,7 @@ import dev.coracle.StopReason;
 import dev.coracle.WarningSource;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.application.GuardedStateMachineReports;
+import dev.coracle.internal.application.GuardedStateMachineReporter;
 import dev.coracle.internal.application.ReusableStateMachineWrapper;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.ConsistentBackupSource;
@@ -17,8 +17,8 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effects.leader.DigestMismatchPoller;
-import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
+import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -86,8 +86,8 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
     private final MemberRequestRouter route;
     private final PendingRequestTracker requests;
     private final CommandVersionGate gate;
-    private final EffectEntryApplier<C, R> rules;
-    private final LeaderEffectServices effects;
+    private final OutboxAndTimerEntryApplier<C, R> rules;
+    private final OutboxAndTimerLeaderServices effects;
     private final CommandSender<C, R> commands;
     private final QueryRunner<C, R> queries;
     private final LocalReadService<S> reads;
@@ -135,12 +135,12 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         ActivityCounters counters = new ActivityCounters();
 
         machine = new ReusableStateMachineWrapper<>(settings.machine, settings.applied);
-        ReportedPeerStorageModes others = new ReportedPeerStorageModes(node, context.versions(), this::reports, timing);
+        PeerStorageTypeTracker others = new PeerStorageTypeTracker(node, context.versions(), this::reports, timing);
         DiskStateMachineManager.MemberServices surroundings = new DiskStateMachineManager.MemberServices(
                 lifecycle::fail, resources.backupWorker, timing.electionNanos(), others, resources.log);
         stores = context.storage().open(machine, surroundings);
         transfers = new SnapshotTransferTracker(stores.streams());
-        rules = new EffectEntryApplier<>(settings, context.storage().agreements());
+        rules = new OutboxAndTimerEntryApplier<>(settings, context.storage().agreements());
         replica = newReplica(context.dialect().format());
         view = new MembershipView(node, replica, contacts);
         joiners = new PendingLearnerPromotions(contacts);
@@ -162,7 +162,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         ? RequestTraceFactory.NONE
                         : new RequestTraceFactory(settings.requestObserver, settings.group));
         gate = CommandVersionGate.ofMember(route, context.versionRaise(), context.versions());
-        effects = new LeaderEffectServices(
+        effects = new OutboxAndTimerLeaderServices(
                 settings,
                 rules,
                 replica::membership,
@@ -298,7 +298,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
 
     private MemberStatusProvider newStatus(ActivityCounters counters) {
         WarningSource machineStatus = settings.machine instanceof WarningSource source
-                ? new GuardedStateMachineReports(source, resources.log)
+                ? new GuardedStateMachineReporter(source, resources.log)
                 : List::of;
         return new MemberStatusProvider(
                 node,
@@ -320,7 +320,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         .toList(),
                 context::hostedGroups,
                 () -> context.protocol().lacksVote(),
-                () -> effects.changes.isUnready() ? DigestMismatchPoller.UNREADY : "",
+                () -> effects.changes.isUnready() ? ChecksumMismatchResolver.UNREADY : "",
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,
@@ -482,7 +482,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
         return commands;
     }
 
-    public LeaderEffectServices effects() {
+    public OutboxAndTimerLeaderServices effects() {
         return effects;
     }
 

@@ -19,12 +19,12 @@ import dev.coracle.internal.command.SessionProposeTask;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.effects.leader.DeliverMessagesTask;
-import dev.coracle.internal.effects.leader.EffectAdminRequestHandler;
-import dev.coracle.internal.effects.leader.EffectAdminTask;
-import dev.coracle.internal.effects.leader.EffectQueryTask;
 import dev.coracle.internal.effects.leader.IncomingMessageHandler;
 import dev.coracle.internal.effects.leader.InterGroupMessageBatch;
-import dev.coracle.internal.effects.state.EffectLogEntry;
+import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
+import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.AnnounceAddressTask;
 import dev.coracle.internal.membership.ChangeMembersTask;
@@ -93,7 +93,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     private final QueryRunner<C, R> queries;
     private final @Nullable DecidingStateMachineRunner<C, R> decisions;
     private final IncomingMessageHandler<?> messages;
-    private final EffectAdminRequestHandler effects;
+    private final OutboxAdminRequestHandler effects;
 
     LeaderTaskHandler(
             MemberConfiguration<C, R, ?> settings,
@@ -105,7 +105,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
             QueryRunner<C, R> queries,
             @Nullable DecidingStateMachineRunner<C, R> decisions,
             IncomingMessageHandler<?> messages,
-            EffectAdminRequestHandler effects) {
+            OutboxAdminRequestHandler effects) {
         this.settings = settings;
         this.format = format;
         this.commands = format.commandCodec(settings.commands);
@@ -199,7 +199,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     }
 
     private static byte[] commandWithKey(byte[] data) throws MalformedException {
-        if (!(EffectLogEntry.decode(data) instanceof EffectLogEntry.Keyed keyed)
+        if (!(OutboxAndTimerLogEntry.decode(data) instanceof OutboxAndTimerLogEntry.Keyed keyed)
                 || keyed.key().length == 0
                 || keyed.key().length > Once.MAX_BYTES) {
             throw new MalformedException("command", "must have a key of 1 to " + Once.MAX_BYTES + " bytes");
@@ -230,8 +230,8 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
             case REQUIRE_VERSION -> gate.readTask(in);
             case CLOSE_SESSION -> CloseSessionTask.read(in);
             case DELIVER -> new DeliverMessagesTask(InterGroupMessageBatch.read(in), messages);
-            case EFFECTS -> EffectAdminTask.read(in, effects);
-            case INQUIRE_EFFECTS -> EffectQueryTask.read(in, effects.state());
+            case EFFECTS -> OutboxAdminTask.read(in, effects);
+            case INQUIRE_EFFECTS -> OutboxAndTimerQueryTask.read(in, effects.state());
             default -> throw new MalformedException("kind", kind + " is not known here");
         };
     }

@@ -13,7 +13,7 @@ import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.OutboxAndTimerStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.SkippedEntryFiles;
@@ -113,7 +113,7 @@ final class RaftNodeRunner {
     @SuppressWarnings("ReferenceEquality") // Checks that the failed command threw this very exception.
     private void onFailure(Throwable cause) {
         if (cause instanceof RestoreException
-                && cause.getCause() instanceof EffectStateHandler.MismatchException mismatch) {
+                && cause.getCause() instanceof OutboxAndTimerStateHandler.MismatchException mismatch) {
             lifecycle.fail(mismatch);
             return;
         }

@@ -9,7 +9,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.OutboxAndTimerStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.Failure;
@@ -160,7 +160,7 @@ public final class RaftNodeStarter {
         if (reason.cause() instanceof RestoreException failure) {
             throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), failure.getCause());
         }
-        if (reason.cause() instanceof EffectStateHandler.MismatchException mismatch) {
+        if (reason.cause() instanceof OutboxAndTimerStateHandler.MismatchException mismatch) {
             throw new StartException(StartException.Kind.CONTRADICTION, reason.text(), mismatch);
         }
         if (reason.cause() instanceof StorageException storage) {

@@ -2,8 +2,8 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.request.LeaderMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The leader's membership policy in Coracle's native dialect: member IDs are reserved through the log and are never
  * reused.
  */
-public class NativeMembershipPolicy implements LeaderMembershipPolicy {
+public class NativeMembershipPolicy implements MembershipChangePolicy {
     @Override
     public void reserveId(
             LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {

@@ -24,7 +24,7 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
     private final AddressAnnouncer announcer;
     private final LearnerPromoter promotion;
     private final PeerAddressRediscovery search;
-    private final ChangedMemberAddressSearch movedSearch;
+    private final MovedMemberAddressFinder movedSearch;
     private final MemberRemovalHandler departure;
     private final boolean learner;
 
@@ -40,7 +40,7 @@ public final class NativeMembershipProtocol implements RootMembershipProtocol {
             AddressAnnouncer announcer,
             LearnerPromoter promotion,
             PeerAddressRediscovery search,
-            ChangedMemberAddressSearch movedSearch,
+            MovedMemberAddressFinder movedSearch,
             MemberRemovalHandler departure,
             boolean learner,
             boolean host) {

@@ -15,7 +15,7 @@ import dev.coracle.internal.identity.DuplicateClusterDetector;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.version.DirectoryMinimumVersion;
+import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.node.StorageException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -69,7 +69,7 @@ final class DataDirectoryInitializer {
         directory.lockParts(settings.isOnDisk());
         if (found != null) {
             requireNoContradiction(found);
-            DirectoryMinimumVersion.requireAtStart(settings, directory);
+            DataDirectoryDowngradeGuard.requireAtStart(settings, directory);
             DuplicateClusterDetector.requireReleased(settings, directory);
             requireSameCluster(found);
             directory.setPromisedIncarnation(0);

@@ -7,7 +7,7 @@ import dev.coracle.internal.membership.MembershipRecorder;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.version.DirectoryMinimumVersion;
+import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 
 /**
  * Forwards each applied membership of the root group to the process's components and to the group's own observer. Runs
@@ -19,7 +19,7 @@ final class MembershipObserver {
     private final LateBoundNetwork network;
     private final RootMembershipProtocol protocol;
     private final MembershipRecorder recorder;
-    private final DirectoryMinimumVersion floor;
+    private final DataDirectoryDowngradeGuard floor;
     private final GroupStateChangeDispatcher group;
 
     /** The last applied membership. */
@@ -31,7 +31,7 @@ final class MembershipObserver {
             LateBoundNetwork network,
             RootMembershipProtocol protocol,
             MembershipRecorder recorder,
-            DirectoryMinimumVersion floor,
+            DataDirectoryDowngradeGuard floor,
             GroupStateChangeDispatcher group) {
         this.id = id;
         this.contacts = contacts;

@@ -8,7 +8,7 @@ import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.membership.NativeMembershipPolicy;
-import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.node.StorageException;
@@ -34,7 +34,7 @@ public interface MultiGroupHostingHooks {
      * Returns the policy that the root group's leader applies to membership changes. It is used only if the cluster
      * runs Coracle's native protocol.
      */
-    default LeaderMembershipPolicy leaderRules() {
+    default MembershipChangePolicy leaderRules() {
         return new NativeMembershipPolicy();
     }
 

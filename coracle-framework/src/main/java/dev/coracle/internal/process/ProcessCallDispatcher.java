@@ -13,7 +13,7 @@ import dev.coracle.internal.membership.JoiningNodeInfo;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.version.DirectoryMinimumVersion;
+import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.nio.charset.StandardCharsets;
@@ -22,7 +22,7 @@ import java.nio.charset.StandardCharsets;
 final class ProcessCallDispatcher implements CallHandler {
     private final GroupCallDispatcher group;
     private final MemberConnectionAdmission admission;
-    private final DirectoryMinimumVersion floor;
+    private final DataDirectoryDowngradeGuard floor;
     private final BackupSender backups;
     private final LastBackupTimeRecorder lastBackup;
     private final World.Worker worker;
@@ -32,7 +32,7 @@ final class ProcessCallDispatcher implements CallHandler {
     ProcessCallDispatcher(
             GroupCallDispatcher group,
             MemberConnectionAdmission admission,
-            DirectoryMinimumVersion floor,
+            DataDirectoryDowngradeGuard floor,
             BackupSender backups,
             LastBackupTimeRecorder lastBackup,
             World.Worker worker,

@@ -30,10 +30,10 @@ import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.AddressAnnouncer;
-import dev.coracle.internal.membership.ChangedMemberAddressSearch;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.MovedMemberAddressFinder;
 import dev.coracle.internal.membership.NativeMembershipProtocol;
 import dev.coracle.internal.membership.PeerAddressRediscovery;
 import dev.coracle.internal.membership.RootMembershipProtocol;
@@ -59,12 +59,12 @@ import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificateChecker;
 import dev.coracle.internal.version.CheckpointFormatActivator;
-import dev.coracle.internal.version.DirectoryMinimumVersion;
+import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.MemberVersionRpc;
 import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.internal.version.RequiredVersionRaiser;
-import dev.coracle.internal.version.VersionCall;
 import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
@@ -99,7 +99,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
 
     private final LateBoundNetwork network = new LateBoundNetwork();
     private final MemberAddressTracker contacts;
-    private final DirectoryMinimumVersion floor;
+    private final DataDirectoryDowngradeGuard floor;
     private final MemberVersions versions;
     private final DuplicateClusterDetector founderCheck;
     private final MembershipRecorder recorder;
@@ -220,8 +220,8 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
         LongFunction<@Nullable String> hints =
                 id -> raftify == null ? directory.member().peers().get(id) : raftify.addressOf(id);
         contacts = new MemberAddressTracker(node, this::membership, directory, hints, network, worker, timing);
-        VersionCall versionCall = new VersionCall(network, timer, timing);
-        floor = new DirectoryMinimumVersion(settings.version(), directory, this::membership, versionCall, worker);
+        MemberVersionRpc versionCall = new MemberVersionRpc(network, timer, timing);
+        floor = new DataDirectoryDowngradeGuard(settings.version(), directory, this::membership, versionCall, worker);
         versions = new MemberVersions(
                 settings, node, this::membership, directory, contacts, versionCall, worker, timer, timing);
         founderCheck = new DuplicateClusterDetector(
@@ -265,7 +265,7 @@ public final class ProcessEngine<C, R extends @Nullable Object, S extends StateM
                         worker,
                         timing,
                         seeds),
-                new ChangedMemberAddressSearch(node, root.replica(), contacts, root.route(), worker, timing, seeds),
+                new MovedMemberAddressFinder(node, root.replica(), contacts, root.route(), worker, timing, seeds),
                 root.departure(),
                 settings.learner,
                 settings.isHost());

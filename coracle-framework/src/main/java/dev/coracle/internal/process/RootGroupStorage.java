@@ -8,8 +8,8 @@ import dev.coracle.internal.checkpoint.DiskStateMachineManager;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.VerifiedDigestIndexFile;
-import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
+import dev.coracle.internal.directory.VerifiedLogRangeFile;
+import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -137,10 +137,10 @@ record RootGroupStorage(
     }
 
     @Override
-    public VerifiedDigestIndexStore agreements() {
+    public VerifiedLogRangeStore agreements() {
         ClusterIdentityFile self = directory.member();
         return settings.inMemory
-                ? VerifiedDigestIndexStore.NONE
-                : new VerifiedDigestIndexFile(world.disk(), directory.path(), self.incarnation());
+                ? VerifiedLogRangeStore.NONE
+                : new VerifiedLogRangeFile(world.disk(), directory.path(), self.incarnation());
     }
 }

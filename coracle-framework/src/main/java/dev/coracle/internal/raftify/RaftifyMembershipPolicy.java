@@ -3,8 +3,8 @@ package dev.coracle.internal.raftify;
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.request.LeaderMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.state.MemberTable;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The membership policy of a leader whose followers may run raftify: member IDs are reserved only in memory, and may be
  * reused.
  */
-public final class RaftifyMembershipPolicy implements LeaderMembershipPolicy {
+public final class RaftifyMembershipPolicy implements MembershipChangePolicy {
     /** The lowest ID that this leader has not reserved yet. Guarded by {@code this}. */
     private long nextId;
 

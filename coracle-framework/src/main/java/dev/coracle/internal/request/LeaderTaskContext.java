@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record LeaderTaskContext(
         RaftNode node,
         ReplicatedState<?, ?> replica,
-        LeaderMembershipPolicy rules,
+        MembershipChangePolicy rules,
         NewMemberCompatibilityCheck newcomers,
         CommandAdmissionGate commands,
         @Nullable LeaderBackgroundWork ownWork,

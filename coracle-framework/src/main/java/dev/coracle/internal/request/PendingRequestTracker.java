@@ -6,7 +6,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -214,7 +214,7 @@ public final class PendingRequestTracker {
      */
     private String textOf(Failure failure) {
         return origin.isHosted() && failure.kind() != Failure.Kind.COMMAND_REFUSED
-                ? CatalogueReplicaRecord.namingHosts(failure.text())
+                ? ReplicaMetadata.namingHosts(failure.text())
                 : failure.text();
     }
 

@@ -3,7 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.Member;
 import dev.coracle.RequestObserver;
 import dev.coracle.internal.base.ClusterKindMatcher;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
         void onLeader(long id) {
             hasLeader = id != RawNode.NONE;
             if (hasLeader) {
-                trace.onLeader(hosted ? CatalogueReplicaRecord.hostOf(id) : id);
+                trace.onLeader(hosted ? ReplicaMetadata.hostOf(id) : id);
             }
         }
 

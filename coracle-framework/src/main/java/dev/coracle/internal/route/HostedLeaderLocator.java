@@ -2,8 +2,8 @@ package dev.coracle.internal.route;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.MemberList;
@@ -102,7 +102,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
     @Override
     public final boolean knowsLeader(long memberId) {
-        long host = CatalogueReplicaRecord.hostOf(memberId);
+        long host = ReplicaMetadata.hostOf(memberId);
         MonitoredPeer peer = host == leader() ? peer(host) : null;
         return peer != null && !peer.isDown();
     }
@@ -121,8 +121,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
     }
 
     /** Implements {@link #locate} for a group whose replicas are known. */
-    protected final @Nullable RequestDestination choose(
-            RetryingRequest<?> attempt, long nowNanos, CatalogueGroupRecord row) {
+    protected final @Nullable RequestDestination choose(RetryingRequest<?> attempt, long nowNanos, GroupMetadata row) {
         long leader = leader();
         long host = isUp(leader, nowNanos) ? leader : otherHost(row.replicas(), nowNanos);
         MonitoredPeer peer = peer(host);
@@ -149,7 +148,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }
 
-    protected final RequestDestination toHost(long host, MonitoredPeer peer, CatalogueGroupRecord row, boolean relays) {
+    protected final RequestDestination toHost(long host, MonitoredPeer peer, GroupMetadata row, boolean relays) {
         TargetMember target = targets.get(host);
         if (target == null || !target.peer.equals(peer) || target.clusterId != row.clusterId()) {
             target = new TargetMember(sender, peer, caller(peer), row.clusterId());
@@ -170,10 +169,10 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
     }
 
     /** Returns the next reachable host that has a replica, or 0 if all such hosts are down. */
-    private long otherHost(List<CatalogueReplicaRecord> replicas, long nowNanos) {
+    private long otherHost(List<ReplicaMetadata> replicas, long nowNanos) {
         long avoided = avoidedHost;
         long first = 0;
-        for (CatalogueReplicaRecord replica : replicas) {
+        for (ReplicaMetadata replica : replicas) {
             if (isUp(replica.host(), nowNanos)) {
                 if (replica.host() > avoided) {
                     return replica.host();
@@ -184,8 +183,8 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
         return first;
     }
 
-    private boolean mayRelay(List<CatalogueReplicaRecord> replicas, long nowNanos) {
-        for (CatalogueReplicaRecord replica : replicas) {
+    private boolean mayRelay(List<ReplicaMetadata> replicas, long nowNanos) {
+        for (ReplicaMetadata replica : replicas) {
             MonitoredPeer peer = peer(replica.host());
             if (peer != null && peer.wentDownWithin(RELAY_DELAY_NANOS, nowNanos)) {
                 return false;
@@ -198,7 +197,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
             implements RequestDestination {
         @Override
         public long leaderOf(long memberId) {
-            return CatalogueReplicaRecord.hostOf(memberId);
+            return ReplicaMetadata.hostOf(memberId);
         }
 
         @Override
@@ -214,7 +213,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
         @Override
         public boolean leads(MemberList reply) {
-            return CatalogueReplicaRecord.hostOf(reply.leader()) == host;
+            return ReplicaMetadata.hostOf(reply.leader()) == host;
         }
 
         @Override
@@ -224,7 +223,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
 
         @Override
         public void onSuccess(long relayedTo) {
-            group.onLeader(relayedTo == RawNode.NONE ? host : CatalogueReplicaRecord.hostOf(relayedTo));
+            group.onLeader(relayedTo == RawNode.NONE ? host : ReplicaMetadata.hostOf(relayedTo));
         }
 
         @Override
@@ -232,7 +231,7 @@ public abstract class HostedLeaderLocator implements LeaderLocator {
             group.noLeaderReason = failure.text();
             group.avoidedHost = host;
             if (failure.kind() == Failure.Kind.NOT_LEADER) {
-                long named = CatalogueReplicaRecord.hostOf(failure.leader());
+                long named = ReplicaMetadata.hostOf(failure.leader());
                 group.vouched = new Vouched(named, group.sender.clock().nanoTime());
                 group.onLeader(named);
             } else if (group.leaderHost == host) {

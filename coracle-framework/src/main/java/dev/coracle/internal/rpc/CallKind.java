@@ -164,7 +164,7 @@ public enum CallKind {
     /**
      * Waits until the receiver has applied a given log index. The response is the log index from which the receiver's
      * effects (events, messages and timers) are known to equal the leader's. The receiver knows this from the digests
-     * that the leader writes to the log. See {@code DigestMismatchPoller}.
+     * that the leader writes to the log. See {@code ChecksumMismatchResolver}.
      */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 
@@ -207,7 +207,7 @@ public enum CallKind {
     /** Waits until a group's leader has confirmed its leadership. */
     AWAIT_LEADER(100, Role.MEMBER, Purpose.OPERATION),
 
-    /** Queries the state of a group's effects. See {@code EffectQueryTask}. */
+    /** Queries the state of a group's effects. See {@code OutboxAndTimerQueryTask}. */
     INQUIRE_EFFECTS(110, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**

@@ -3,7 +3,7 @@ package dev.coracle.internal.rpc;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,7 +25,7 @@ public record GroupLocations(List<Location> found, boolean complete) {
      * @param leaderHost the ID of the leader's host, or 0 if the responding host knows no leader
      * @param shards the number of shards in the group's shard set, or 0 if the group is not a shard
      */
-    public record Location(CatalogueGroupRecord row, long leaderHost, int shards) {}
+    public record Location(GroupMetadata row, long leaderHost, int shards) {}
 
     public static byte[] request(List<String> names) {
         ByteWriter out = new ByteWriter().int32(names.size());
@@ -65,7 +65,7 @@ public record GroupLocations(List<Location> found, boolean complete) {
             ByteReader entry = new ByteReader(in.bytes("location"));
             long leaderHost = entry.int64("leaderHost");
             int shards = entry.int32("shards");
-            found.add(new Location(CatalogueGroupRecord.read(entry), leaderHost, shards));
+            found.add(new Location(GroupMetadata.read(entry), leaderHost, shards));
         }
         return new GroupLocations(List.copyOf(found), complete);
     }

@@ -242,7 +242,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public @Nullable ChannelCredentials channelCredentials;
 
     public boolean certificateRoles;
-    public StoreReservedSettingsTracker storeOverrides = StoreReservedSettingsTracker.NONE;
+    public OverriddenBuilderSettingsTracker storeOverrides = OverriddenBuilderSettingsTracker.NONE;
 
     public MemberConfiguration(S machine, Codec<C> commands, Codec<R> results) {
         this(commands, results);

@@ -135,7 +135,7 @@ public sealed interface EntryEnvelope {
         }
     }
 
-    /** An entry of kind {@link #EFFECTS}, whose contents the {@link EffectStateHandler} decodes. */
+    /** An entry of kind {@link #EFFECTS}, whose contents the {@link OutboxAndTimerStateHandler} decodes. */
     record OfEffects(CompatibilityVersion needed) implements EntryEnvelope {
         /** The lowest type code of the effect entries that require {@link CompatibilityVersion#RECORDED_EFFECTS}. */
         private static final int FIRST_RECORDED_TYPE = 11;

@@ -112,12 +112,12 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     private final LogFormat format;
     private final ReplicaSizeTracker footprint;
     private final boolean olderMembers;
-    private final EffectStateHandler<C, R> effects;
-    private final EffectStateHandler.Commands<R> forEffects = new GuardedCommands();
+    private final OutboxAndTimerStateHandler<C, R> effects;
+    private final OutboxAndTimerStateHandler.Commands<R> forEffects = new GuardedCommands();
     private final LogRetentionHolds logHolds = new LogRetentionHolds();
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
-    private final SnapshotCapturePermit pinPermit = new SnapshotCapturePermit();
+    private final SnapshotCaptureLock pinPermit = new SnapshotCaptureLock();
     private final SnapshotExceptionGuard guard = new SnapshotExceptionGuard();
     private MarkListener marks = (index, nonce) -> {};
     private Consumer<ClientSessionTable> onSessions = changed -> {};
@@ -140,7 +140,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             @Nullable Supplier<String> stateText,
             LogFormat format,
             boolean olderMembers,
-            EffectStateHandler<C, R> effects) {
+            OutboxAndTimerStateHandler<C, R> effects) {
         this.effects = effects;
         skips = new SkippedLogEntryTracker(effects.log());
         this.machine = machine;
@@ -212,7 +212,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return logHolds;
     }
 
-    public SnapshotCapturePermit pinPermit() {
+    public SnapshotCaptureLock pinPermit() {
         return pinPermit;
     }
 
@@ -414,7 +414,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         }
     }
 
-    private final class GuardedCommands implements EffectStateHandler.Commands<R> {
+    private final class GuardedCommands implements OutboxAndTimerStateHandler.Commands<R> {
         @Override
         public R apply(EntryInfo entry, byte[] command) {
             return ReplicatedState.this.apply(entry, command);

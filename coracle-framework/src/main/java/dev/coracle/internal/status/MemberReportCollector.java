@@ -45,13 +45,13 @@ public final class MemberReportCollector {
         List<CompletableFuture<MemberReport>> reports = new ArrayList<>();
         for (Member member : status.members()) {
             CompletableFuture<MemberReport> report =
-                    member.id() == status.id() ? new CompletableFuture<>() : StatusCall.ask(caller, member);
+                    member.id() == status.id() ? new CompletableFuture<>() : MemberStatusRpc.ask(caller, member);
             if (member.id() == status.id()) {
                 // Build this member's own report on the worker thread, because querying the free disk space may block.
                 worker.execute(() -> report.complete(localStatus.report(status)));
             }
             timer.schedule(
-                    () -> report.complete(StatusCall.silent(member, "no answer in time")),
+                    () -> report.complete(MemberStatusRpc.silent(member, "no answer in time")),
                     Math.max(0, deadlineNanos - timing.nanoTime()));
             reports.add(report);
         }

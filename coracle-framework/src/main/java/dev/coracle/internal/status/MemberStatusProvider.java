@@ -133,7 +133,7 @@ public final class MemberStatusProvider {
                 .filter(member -> member.id() == node.id())
                 .findFirst()
                 .orElseGet(() -> Member.voter(node.id(), contacts.ownAddress()));
-        return StatusCall.of(
+        return MemberStatusRpc.of(
                 self,
                 status,
                 version,

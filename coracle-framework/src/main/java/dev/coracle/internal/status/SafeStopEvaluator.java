@@ -64,8 +64,8 @@ public final class SafeStopEvaluator {
      * @param ask requests the status of a host's groups; it is called only for hosts that have sent a member report
      */
     public static CompletableFuture<StopCheck> ofHost(
-            long id, List<MemberReport> reports, Function<Member, CompletableFuture<HostStatusCall.Content>> ask) {
-        List<CompletableFuture<Optional<HostStatusCall.Content>>> calls = reports.stream()
+            long id, List<MemberReport> reports, Function<Member, CompletableFuture<HostStatusRpc.Content>> ask) {
+        List<CompletableFuture<Optional<HostStatusRpc.Content>>> calls = reports.stream()
                 .filter(MemberReport::isAnswered)
                 .map(report ->
                         ask.apply(report.member()).thenApply(Optional::of).exceptionally(silent -> Optional.empty()))
@@ -79,14 +79,14 @@ public final class SafeStopEvaluator {
                 });
     }
 
-    private void judgeGroups(List<HostStatusCall.Content> hosts) {
+    private void judgeGroups(List<HostStatusRpc.Content> hosts) {
         if (hosts.isEmpty()) {
             restartRefusals.add("no host has told the status of its groups");
         }
         Map<String, Map<Long, ReplicaReport>> groups = new TreeMap<>();
-        Map<String, HostStatusCall.Assigned> assigned = new TreeMap<>();
-        for (HostStatusCall.Content host : hosts) {
-            for (HostStatusCall.Assigned group : host.assigned()) {
+        Map<String, HostStatusRpc.Assigned> assigned = new TreeMap<>();
+        for (HostStatusRpc.Content host : hosts) {
+            for (HostStatusRpc.Assigned group : host.assigned()) {
                 assigned.put(group.name(), group);
                 groups.computeIfAbsent(group.name(), name -> MemberIds.byId());
             }
@@ -99,8 +99,8 @@ public final class SafeStopEvaluator {
             }
         }
         groups.forEach((name, replicas) -> {
-            HostStatusCall.Assigned group =
-                    assigned.getOrDefault(name, new HostStatusCall.Assigned(name, intendedVoters, voters));
+            HostStatusRpc.Assigned group =
+                    assigned.getOrDefault(name, new HostStatusRpc.Assigned(name, intendedVoters, voters));
             judge("the group \"" + name + "\"", replicas, group.hosts(), Math.min(intendedVoters, group.replicas()));
         });
     }

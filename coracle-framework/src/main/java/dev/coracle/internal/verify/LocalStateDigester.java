@@ -9,7 +9,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.RunningCommandTracker;
-import dev.coracle.internal.state.SnapshotCapturePermit;
+import dev.coracle.internal.state.SnapshotCaptureLock;
 import dev.coracle.internal.state.StateMachineSnapshotter;
 import java.util.ConcurrentModificationException;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class LocalStateDigester {
     private final long id;
     private final MemberLogger log;
     private final Supplier<Optional<StateMachine.PinnedState>> pins;
-    private final SnapshotCapturePermit permit;
+    private final SnapshotCaptureLock permit;
     private final Supplier<Membership> membership;
     private final RunningCommandTracker commands;
     private final World.Worker worker;
@@ -55,7 +55,7 @@ public final class LocalStateDigester {
     private volatile @Nullable Job current;
     /**
      * The captured state that is waiting to be hashed, or null. The thread that takes the state out of this reference
-     * must close the state. It must also release the {@code SnapshotCapturePermit}, which allows only one captured
+     * must close the state. It must also release the {@code SnapshotCaptureLock}, which allows only one captured
      * state at a time.
      */
     private final AtomicReference<StateMachine.@Nullable PinnedState> pinned = new AtomicReference<>();
@@ -66,7 +66,7 @@ public final class LocalStateDigester {
             long id,
             MemberLogger log,
             Supplier<Optional<StateMachine.PinnedState>> pins,
-            SnapshotCapturePermit permit,
+            SnapshotCaptureLock permit,
             Supplier<Membership> membership,
             RunningCommandTracker commands,
             World.Worker worker,
@@ -210,7 +210,7 @@ public final class LocalStateDigester {
 
         /**
          * Captures the state machine's state for hashing, and returns true. If that fails, releases the
-         * {@code SnapshotCapturePermit} and returns false.
+         * {@code SnapshotCaptureLock} and returns false.
          */
         boolean pin() {
             progress = StateDigestResponse.WRITING;

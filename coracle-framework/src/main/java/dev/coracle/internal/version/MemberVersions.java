@@ -51,13 +51,13 @@ public final class MemberVersions implements GroupVersions {
     private final Supplier<Membership> membership;
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
-    private final VersionCall calls;
+    private final MemberVersionRpc calls;
     private final World.Worker worker;
     private final RequestTimer timer;
     private final MemberTiming timing;
 
     private final Map<Long, CompatibilityVersion> stated = new ConcurrentHashMap<>();
-    private final Map<Long, CompletableFuture<VersionCall.Answer>> asking = new ConcurrentHashMap<>();
+    private final Map<Long, CompletableFuture<MemberVersionRpc.Answer>> asking = new ConcurrentHashMap<>();
 
     /** The members whose version has been requested since they last connected, whether or not they responded. */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
@@ -68,7 +68,7 @@ public final class MemberVersions implements GroupVersions {
             Supplier<Membership> membership,
             DataDirectory directory,
             MemberAddressTracker contacts,
-            VersionCall calls,
+            MemberVersionRpc calls,
             World.Worker worker,
             RequestTimer timer,
             MemberTiming timing) {
@@ -173,9 +173,9 @@ public final class MemberVersions implements GroupVersions {
         }
     }
 
-    private CompletableFuture<VersionCall.Answer> ask(long id) {
-        CompletableFuture<VersionCall.Answer> result = new CompletableFuture<>();
-        CompletableFuture<VersionCall.Answer> running = asking.putIfAbsent(id, result);
+    private CompletableFuture<MemberVersionRpc.Answer> ask(long id) {
+        CompletableFuture<MemberVersionRpc.Answer> result = new CompletableFuture<>();
+        CompletableFuture<MemberVersionRpc.Answer> running = asking.putIfAbsent(id, result);
         if (running != null) {
             return running;
         }
@@ -236,8 +236,8 @@ public final class MemberVersions implements GroupVersions {
             return;
         }
         calls.collect(doubtful, this::ask, deadlineNanos, answers -> {
-            answers.replaceAll((id, answer) -> new VersionCall.Answer(stated.getOrDefault(id, needed), ""));
-            String obstacles = VersionCall.obstacles(answers, needed);
+            answers.replaceAll((id, answer) -> new MemberVersionRpc.Answer(stated.getOrDefault(id, needed), ""));
+            String obstacles = MemberVersionRpc.obstacles(answers, needed);
             if (obstacles.isEmpty()) {
                 unlessAnyIsOlder(needed, deadlineNanos, reply, send);
             } else {
@@ -256,12 +256,12 @@ public final class MemberVersions implements GroupVersions {
         }
         long deadlineNanos = timing.nanoTime() + Math.min(timing.electionNanos(), timing.requestNanos() / 4);
         calls.collect(others(), this::ask, deadlineNanos, answers -> {
-            answers.put(node.id(), new VersionCall.Answer(own, "", self.founding()));
+            answers.put(node.id(), new MemberVersionRpc.Answer(own, "", self.founding()));
             next.accept(foundingVersion(answers.values()));
         });
     }
 
-    private Optional<CompatibilityVersion> foundingVersion(Collection<VersionCall.Answer> answers) {
+    private Optional<CompatibilityVersion> foundingVersion(Collection<MemberVersionRpc.Answer> answers) {
         if (answers.stream().anyMatch(answer -> answer.isOlderThan(CompatibilityVersion.RECORDED_EFFECTS))) {
             return Optional.of(CompatibilityVersion.NONE);
         }
@@ -269,7 +269,7 @@ public final class MemberVersions implements GroupVersions {
             return Optional.empty();
         }
         List<ClusterIdentityFile.Founding> founders = answers.stream()
-                .map(VersionCall.Answer::founding)
+                .map(MemberVersionRpc.Answer::founding)
                 .filter(founding -> founding.founders() > 0)
                 .toList();
         if (founders.isEmpty() || founders.size() != founders.get(0).founders()) {

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>It asks all members for their versions. If any member is too old, the request fails and nothing has changed.
- *   <li>It has each member record the new minimum in its data directory; see {@link DirectoryMinimumVersion}. From then
+ *   <li>It has each member record the new minimum in its data directory; see {@link DataDirectoryDowngradeGuard}. From then
  *       on, that member can neither be rolled back nor add older nodes to the cluster.
  *   <li>It commits a no-op entry, so that every earlier proposal to add a member is either committed or lost.
  *   <li>It checks that no member was added in the meantime. All present and future members now have the required
@@ -46,8 +46,8 @@ public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
      */
     private static final EntryEnvelope.RecordMember BARRIER = new EntryEnvelope.RecordMember(RawNode.NONE, "", 0);
 
-    private final DirectoryMinimumVersion floor;
-    private final VersionCall calls;
+    private final DataDirectoryDowngradeGuard floor;
+    private final MemberVersionRpc calls;
     private final MemberTiming timing;
 
     /**
@@ -56,7 +56,7 @@ public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
      */
     private final Map<CompatibilityVersion, List<CompletableFuture<Optional<Failure>>>> running = new HashMap<>();
 
-    public RequiredVersionRaiser(DirectoryMinimumVersion floor, VersionCall calls, MemberTiming timing) {
+    public RequiredVersionRaiser(DataDirectoryDowngradeGuard floor, MemberVersionRpc calls, MemberTiming timing) {
         this.floor = floor;
         this.calls = calls;
         this.timing = timing;
@@ -136,12 +136,12 @@ public final class RequiredVersionRaiser implements RequireVersionTask.Leader {
         }
 
         private void askAll(Set<Long> members, CompatibilityVersion newFloor, Runnable next) {
-            LongFunction<CompletableFuture<VersionCall.Answer>> ask =
+            LongFunction<CompletableFuture<MemberVersionRpc.Answer>> ask =
                     id -> id == local.node().id()
                             ? floor.raise(newFloor)
                             : calls.ask(id, local.contacts().addressOf(id), newFloor);
             calls.collect(members, ask, deadlineNanos, answers -> {
-                String obstacles = VersionCall.obstacles(answers, needed);
+                String obstacles = MemberVersionRpc.obstacles(answers, needed);
                 if (obstacles.isEmpty()) {
                     next.run();
                 } else {

@@ -24,22 +24,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GroupCatalogueTest {
     private static final ImmutableGroupProperties COUNTER =
             new ImmutableGroupProperties("counter", "application", false);
-    private static final CatalogueCommand DECLARE = declare(
+    private static final GroupCatalogueCommand DECLARE = declare(
             new GroupDeclaration("orders", 0, new ImmutableGroupProperties("store", "store", true), 2),
             new GroupDeclaration("carts", 2, COUNTER, 0));
-    private static final CatalogueCommand FORGET = new CatalogueCommand.Forget(List.of(3L));
+    private static final GroupCatalogueCommand FORGET = new GroupCatalogueCommand.Forget(List.of(3L));
 
     private final GroupCatalogue catalogue = new GroupCatalogue();
 
-    private static CatalogueCommand declare(GroupDeclaration... declarations) {
-        return new CatalogueCommand.Declare(List.of(declarations), 7);
+    private static GroupCatalogueCommand declare(GroupDeclaration... declarations) {
+        return new GroupCatalogueCommand.Declare(List.of(declarations), 7);
     }
 
     private void voters(Long... ids) {
         catalogue.follow(new ConfState(List.of(ids), List.of(), List.of(), List.of(), false));
     }
 
-    private CatalogueState sample() {
+    private GroupCatalogueState sample() {
         voters(1L, 2L, 3L);
         assertEquals(GroupCatalogue.ACCEPTED, catalogue.apply(DECLARE));
         voters(1L, 2L, 4L);
@@ -49,7 +49,7 @@ class GroupCatalogueTest {
 
     @Test
     void repeatedCommandsChangeNothing() {
-        CatalogueState before = sample();
+        GroupCatalogueState before = sample();
         assertEquals(GroupCatalogue.ACCEPTED, catalogue.apply(DECLARE));
         assertEquals(GroupCatalogue.ACCEPTED, catalogue.apply(FORGET));
         assertEquals(before, catalogue.state());
@@ -57,7 +57,7 @@ class GroupCatalogueTest {
 
     @Test
     void refusedDeclarationCreatesNothing() {
-        CatalogueState before = sample();
+        GroupCatalogueState before = sample();
         Map.of(
                         new GroupDeclaration("carts", 3, COUNTER, 0), "is a set of 2 shards",
                         new GroupDeclaration("carts", 0, COUNTER, 0), "declared as a single group",
@@ -78,15 +78,13 @@ class GroupCatalogueTest {
 
     @Test
     void returningHostKeepsItsReplicaOrGetsANewMember() {
-        assertEquals(
-                new CatalogueReplicaRecord(3, 6, true),
-                sample().group("carts/0").replicaOn(3));
+        assertEquals(new ReplicaMetadata(3, 6, true), sample().group("carts/0").replicaOn(3));
         voters(1L, 2L, 3L, 4L);
         assertEquals(
-                new CatalogueReplicaRecord(3, 6, false),
+                new ReplicaMetadata(3, 6, false),
                 catalogue.state().group("carts/0").replicaOn(3));
-        CatalogueGroupRecord orders = catalogue.state().group("orders");
-        assertEquals(new CatalogueReplicaRecord(2L << 32 | 3, 13, false), orders.replicaOn(3));
+        GroupMetadata orders = catalogue.state().group("orders");
+        assertEquals(new ReplicaMetadata(2L << 32 | 3, 13, false), orders.replicaOn(3));
         assertEquals(List.of(1L, 2L, 3L), orders.firstMembers());
     }
 
@@ -112,29 +110,30 @@ class GroupCatalogueTest {
         restored.restore(new ByteArrayInputStream(fixture(1, "snapshot")));
         assertEquals(sample(), restored.state());
         assertArrayEquals(fixture(1, "snapshot"), restored.state().encode());
-        assertEquals(DECLARE, CatalogueCommand.CODEC.decode(fixture(1, "declare")));
-        assertEquals(FORGET, CatalogueCommand.CODEC.decode(fixture(1, "forget")));
+        assertEquals(DECLARE, GroupCatalogueCommand.CODEC.decode(fixture(1, "declare")));
+        assertEquals(FORGET, GroupCatalogueCommand.CODEC.decode(fixture(1, "forget")));
     }
 
     /** Applies one command of each kind that needs the level of placement, and returns them. */
-    private List<CatalogueCommand> assign() {
+    private List<GroupCatalogueCommand> assign() {
         sample();
-        List<CatalogueCommand> commands = new ArrayList<>();
-        Consumer<CatalogueCommand> apply = command -> {
+        List<GroupCatalogueCommand> commands = new ArrayList<>();
+        Consumer<GroupCatalogueCommand> apply = command -> {
             assertEquals(GroupCatalogue.ACCEPTED, catalogue.apply(command));
             commands.add(command);
         };
-        apply.accept(new CatalogueCommand.Place(
-                new CatalogueCommand.Declare(List.of(new GroupDeclaration("few", 0, COUNTER, 0)), 9),
+        apply.accept(new GroupCatalogueCommand.Place(
+                new GroupCatalogueCommand.Declare(List.of(new GroupDeclaration("few", 0, COUNTER, 0)), 9),
                 Map.of("few", new GroupHostLayout(List.of(1L, 2L), new ReplicaAssignment(2, 2, 2, 0)))));
         apply.accept(move(4));
-        apply.accept(new CatalogueCommand.Settle(List.of(new CatalogueCommand.Settle.Report("few", 13, true))));
-        apply.accept(new CatalogueCommand.Pause(true));
+        apply.accept(
+                new GroupCatalogueCommand.Settle(List.of(new GroupCatalogueCommand.Settle.Report("few", 13, true))));
+        apply.accept(new GroupCatalogueCommand.Pause(true));
         return commands;
     }
 
-    private CatalogueCommand move(long target) {
-        return new CatalogueCommand.Rearrange(List.of(new CatalogueCommand.Rearrange.Step(
+    private GroupCatalogueCommand move(long target) {
+        return new GroupCatalogueCommand.Rearrange(List.of(new GroupCatalogueCommand.Rearrange.Step(
                 catalogue.state().group("few"),
                 new GroupHostLayout(List.of(2L, target), new ReplicaAssignment(2, 2, 2, target)))));
     }
@@ -142,21 +141,21 @@ class GroupCatalogueTest {
     /** The files of {@code catalogue-2} were written when assignments were introduced. Never write them again. */
     @Test
     void readsAndWritesItsFixturesWithAssignments() throws Exception {
-        List<CatalogueCommand> commands = assign();
+        List<GroupCatalogueCommand> commands = assign();
         for (int i = 0; i < commands.size(); i++) {
-            assertEquals(commands.get(i), CatalogueCommand.CODEC.decode(fixture(2, "command-" + i)));
+            assertEquals(commands.get(i), GroupCatalogueCommand.CODEC.decode(fixture(2, "command-" + i)));
         }
-        assertEquals(catalogue.state(), CatalogueState.decode(fixture(2, "snapshot")));
+        assertEquals(catalogue.state(), GroupCatalogueState.decode(fixture(2, "snapshot")));
         assertArrayEquals(fixture(2, "snapshot"), catalogue.state().encode());
         assertEquals(
-                List.of(new CatalogueReplicaRecord(2, 14, false), new CatalogueReplicaRecord(1L << 32 | 4, 15, false)),
+                List.of(new ReplicaMetadata(2, 14, false), new ReplicaMetadata(1L << 32 | 4, 15, false)),
                 catalogue.state().group("few").replicas());
     }
 
     @Test
     void aStepForAnotherRowOrForAHostThatDoesNotVoteChangesNothing() {
-        CatalogueCommand outdated = assign().get(1);
-        CatalogueState before = catalogue.state();
+        GroupCatalogueCommand outdated = assign().get(1);
+        GroupCatalogueState before = catalogue.state();
         assertTrue(catalogue.apply(outdated).contains("changed meanwhile"));
         assertTrue(catalogue.apply(move(3)).contains("changed meanwhile"));
         assertEquals(before, catalogue.state());
@@ -165,28 +164,30 @@ class GroupCatalogueTest {
         assertEquals(before.group("few"), catalogue.state().group("few"));
     }
 
-    private static CatalogueCommand create(String name, long firstKey) {
-        return new CatalogueCommand.Create(
-                new CatalogueCommand.Declare(List.of(new GroupDeclaration(name, 0, COUNTER, 0)), 9),
+    private static GroupCatalogueCommand create(String name, long firstKey) {
+        return new GroupCatalogueCommand.Create(
+                new GroupCatalogueCommand.Declare(List.of(new GroupDeclaration(name, 0, COUNTER, 0)), 9),
                 Map.of(),
                 firstKey);
     }
 
-    private static CatalogueCommand dropped(String name, long id, long host, int voters) {
-        return new CatalogueCommand.Dropped(List.of(new CatalogueCommand.Dropped.Stop(name, id, host, voters)));
+    private static GroupCatalogueCommand dropped(String name, long id, long host, int voters) {
+        return new GroupCatalogueCommand.Dropped(
+                List.of(new GroupCatalogueCommand.Dropped.Stop(name, id, host, voters)));
     }
 
     /** Applies each command about the life of groups, and returns them. */
-    private List<CatalogueCommand> live() {
+    private List<GroupCatalogueCommand> live() {
         long key = sample().nextKey();
         GroupRestorePlan founding =
                 new GroupRestorePlan("copy", 0, 77, (key + 3) << 32 | 2, new RestoreSourceReplica(key + 3, 0), 2);
-        List<CatalogueCommand> commands = List.of(
+        List<GroupCatalogueCommand> commands = List.of(
                 create("t", key),
-                new CatalogueCommand.Delete("carts", 2, false),
+                new GroupCatalogueCommand.Delete("carts", 2, false),
                 dropped("carts/0", 2, 1, 3),
-                new CatalogueCommand.Reserve(key + 3, 1),
-                new CatalogueCommand.Found(List.of(new GroupDeclaration("copy", 0, COUNTER, 0)), List.of(founding), 5));
+                new GroupCatalogueCommand.Reserve(key + 3, 1),
+                new GroupCatalogueCommand.Found(
+                        List.of(new GroupDeclaration("copy", 0, COUNTER, 0)), List.of(founding), 5));
         commands.forEach(command -> assertEquals(GroupCatalogue.ACCEPTED, catalogue.apply(command)));
         return commands;
     }
@@ -194,25 +195,25 @@ class GroupCatalogueTest {
     /** The files of {@code catalogue-3} were written when deletions were introduced. Never write them again. */
     @Test
     void readsAndWritesItsFixturesWithDeletions() throws Exception {
-        List<CatalogueCommand> commands = live();
+        List<GroupCatalogueCommand> commands = live();
         for (int i = 0; i < commands.size(); i++) {
-            assertEquals(commands.get(i), CatalogueCommand.CODEC.decode(fixture(3, "command-" + i)));
+            assertEquals(commands.get(i), GroupCatalogueCommand.CODEC.decode(fixture(3, "command-" + i)));
         }
-        assertEquals(catalogue.state(), CatalogueState.decode(fixture(3, "snapshot")));
+        assertEquals(catalogue.state(), GroupCatalogueState.decode(fixture(3, "snapshot")));
         assertArrayEquals(fixture(3, "snapshot"), catalogue.state().encode());
         assertEquals(1, catalogue.state().forClients().encode()[0]);
     }
 
     @Test
     void lateCopiesBringNoDeletedGroupBack() {
-        List<CatalogueCommand> commands = live();
-        catalogue.apply(new CatalogueCommand.Delete("t", 4, true));
+        List<GroupCatalogueCommand> commands = live();
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 4, true));
         Stream.of(1L, 2L).forEach(host -> catalogue.apply(dropped("t", 4, host, 3)));
         Stream.of(1L, 2L, 3L, 4L).forEach(host -> {
             catalogue.apply(dropped("carts/0", 2, host, 3));
             catalogue.apply(dropped("carts/1", 3, host, 3));
         });
-        CatalogueState before = catalogue.state();
+        GroupCatalogueState before = catalogue.state();
         assertEquals(Map.of(), before.deletions().pending());
 
         commands.forEach(catalogue::apply);
@@ -226,7 +227,7 @@ class GroupCatalogueTest {
         voters(1L);
         catalogue.apply(create("t", 1));
         voters(1L, 2L, 3L);
-        catalogue.apply(new CatalogueCommand.Delete("t", 1, true));
+        catalogue.apply(new GroupCatalogueCommand.Delete("t", 1, true));
         catalogue.apply(dropped("t", 1, 2, 1));
         catalogue.apply(dropped("t", 1, 3, 0));
         assertEquals(
@@ -244,26 +245,26 @@ class GroupCatalogueTest {
     @Tag("slow")
     void mutatedBytesAreReadOrRefused(boolean withDeletions) {
         Mutations mutations = new Mutations("the catalogue", 1);
-        List<CatalogueCommand> commands = new ArrayList<>(withDeletions ? live() : assign());
+        List<GroupCatalogueCommand> commands = new ArrayList<>(withDeletions ? live() : assign());
         commands.addAll(List.of(DECLARE, FORGET));
         mutations.read(catalogue.state().encode(), 3_000, 1 << 20, bytes -> {
             try {
-                CatalogueState read = CatalogueState.decode(bytes);
-                assertEquals(read, CatalogueState.decode(read.encode()));
+                GroupCatalogueState read = GroupCatalogueState.decode(bytes);
+                assertEquals(read, GroupCatalogueState.decode(read.encode()));
                 return true;
             } catch (MalformedException e) {
                 return false;
             }
         });
-        for (CatalogueCommand command : commands) {
-            mutations.read(CatalogueCommand.CODEC.encode(command), 3_000, 1 << 22, bytes -> {
-                CatalogueCommand read;
+        for (GroupCatalogueCommand command : commands) {
+            mutations.read(GroupCatalogueCommand.CODEC.encode(command), 3_000, 1 << 22, bytes -> {
+                GroupCatalogueCommand read;
                 try {
-                    read = CatalogueCommand.CODEC.decode(bytes);
+                    read = GroupCatalogueCommand.CODEC.decode(bytes);
                 } catch (IllegalArgumentException e) {
                     return false;
                 }
-                assertEquals(read, CatalogueCommand.CODEC.decode(CatalogueCommand.CODEC.encode(read)));
+                assertEquals(read, GroupCatalogueCommand.CODEC.decode(GroupCatalogueCommand.CODEC.encode(read)));
                 catalogue.apply(read);
                 return true;
             });

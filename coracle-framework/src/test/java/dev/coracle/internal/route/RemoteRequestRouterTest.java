@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Caller;
 import dev.coracle.Codec;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -71,14 +71,11 @@ class RemoteRequestRouterTest {
 
         @Override
         public RequestDestination locate(RetryingRequest<?> attempt, long now) {
-            List<CatalogueReplicaRecord> replicas = LongStream.of(1, 2, 3)
-                    .mapToObj(host -> new CatalogueReplicaRecord(host, host, false))
+            List<ReplicaMetadata> replicas = LongStream.of(1, 2, 3)
+                    .mapToObj(host -> new ReplicaMetadata(host, host, false))
                     .toList();
             ImmutableGroupProperties traits = new ImmutableGroupProperties("type", "", false);
-            return choose(
-                    attempt,
-                    now,
-                    new CatalogueGroupRecord(1, "group", traits, GROUP, List.of(1L, 2L, 3L), 0, replicas));
+            return choose(attempt, now, new GroupMetadata(1, "group", traits, GROUP, List.of(1L, 2L, 3L), 0, replicas));
         }
 
         @Override

@@ -3,8 +3,8 @@ package dev.coracle.internal.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.VerifiedDigestIndexFile;
-import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
+import dev.coracle.internal.directory.VerifiedLogRangeFile;
+import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
@@ -126,7 +126,7 @@ class RequiredVersionFormatTest {
         Files.write(
                 directory.resolve("effects-agreed"),
                 HexFormat.of().parseHex("0000000000000003000000000000000900000002000000000000000b4820bd22"));
-        assertThat(new VerifiedDigestIndexFile(new FileDisk(), directory, 7).read())
-                .isEqualTo(new VerifiedDigestIndexStore.Range(3, 9));
+        assertThat(new VerifiedLogRangeFile(new FileDisk(), directory, 7).read())
+                .isEqualTo(new VerifiedLogRangeStore.Range(3, 9));
     }
 }

@@ -7,7 +7,7 @@ import dev.coracle.Codec;
 import dev.coracle.Journal;
 import dev.coracle.SessionId;
 import dev.coracle.StartException;
-import dev.coracle.internal.effects.state.EffectEntryApplier;
+import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.settings.ClusterLogEntryId;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -34,7 +34,8 @@ class SkippedLogEntryTrackerTest {
                 null,
                 NativeLogFormat.INSTANCE,
                 false,
-                new EffectEntryApplier<>(new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
+                new OutboxAndTimerEntryApplier<>(
+                        new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
         for (long index : indexes) {
             replica.skips().add("skipEntry", new ClusterLogEntryId(7, index), 7);
         }

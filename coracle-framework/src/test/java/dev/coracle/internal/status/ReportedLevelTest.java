@@ -25,10 +25,10 @@ class ReportedLevelTest {
     void behindTheTransfers(String stated, String appended, String text) throws Exception {
         String reply = BEFORE_VERSION + stated + "00000007" + "00000000" + appended;
         MemberReport report =
-                StatusCall.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply));
+                MemberStatusRpc.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply));
         assertThat(report.level()).as("the level that release 86047c16 reads").isEqualTo(Integer.parseInt(stated));
         assertThat(report.versionText()).isEqualTo(text);
-        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(reply);
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).startsWith(reply);
     }
 
     @Test
@@ -37,8 +37,8 @@ class ReportedLevelTest {
         String reply = BEFORE_VERSION + "00000003" + "00000007" + "00000000" + "0000000500" + heap + "0000000000000000"
                 + "00000000" + "000000090000000300000001000000020000000400000005";
         MemberReport report =
-                StatusCall.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply + "ff"));
+                MemberStatusRpc.decode(Member.voter(1, "host:1"), HexFormat.of().parseHex(reply + "ff"));
         assertThat(report.groups()).isEqualTo(new GroupCounts(9, 3, 1, 2, 4, 5));
-        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).isEqualTo(reply);
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).isEqualTo(reply);
     }
 }

@@ -22,7 +22,8 @@ class ReportedVitalsTest {
             "0000000178" + "000000010000000000000003" + "00000000" + "00000000000007d0" + "0000000000000009";
 
     private static MemberReport report(long id, String hex) throws MalformedException {
-        return StatusCall.decode(Member.voter(id, "host:" + id), HexFormat.of().parseHex(hex));
+        return MemberStatusRpc.decode(
+                Member.voter(id, "host:" + id), HexFormat.of().parseHex(hex));
     }
 
     @Test
@@ -30,7 +31,7 @@ class ReportedVitalsTest {
         MemberReport report = report(1, OLDER + VITALS);
         assertThat(report.unreadyReason()).isEqualTo("x");
         assertThat(report.vitals()).isEqualTo(new Vitals(List.of(3L), 0, Duration.ofSeconds(2), 9));
-        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(OLDER + VITALS);
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).startsWith(OLDER + VITALS);
         assertThat(report(1, OLDER).vitals()).isEqualTo(Vitals.UNKNOWN);
     }
 
@@ -39,7 +40,7 @@ class ReportedVitalsTest {
         String reply = OLDER + VITALS + "0000000300000007";
         MemberReport report = report(1, reply);
         assertThat(List.of(report.level(), report.applicationVersion())).containsExactly(3, 7);
-        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(reply + "00000000");
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).startsWith(reply + "00000000");
     }
 
     @Test
@@ -48,7 +49,7 @@ class ReportedVitalsTest {
                 + "%016x".repeat(4).formatted(2, 90, 5, 8);
         MemberReport report = report(1, reply);
         assertThat(report.transfers()).containsExactly(new SnapshotTransfer(2, 90, 5, 8));
-        assertThat(HexFormat.of().formatHex(StatusCall.encode(report))).startsWith(reply);
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report))).startsWith(reply);
     }
 
     @Test
@@ -65,14 +66,14 @@ class ReportedVitalsTest {
         reply += "00000001" + "0000000178" + "%016x%016x".formatted(5, 8);
         report = report(1, reply);
         assertThat(report.usage()).containsExactly(new Usage("x", 5, 8));
-        assertThat(HexFormat.of().formatHex(StatusCall.encode(report)))
+        assertThat(HexFormat.of().formatHex(MemberStatusRpc.encode(report)))
                 .isEqualTo(reply + "ffffffff" + "00000000".repeat(5));
         assertThat(report(1, reply + "ffffffff" + "00000000".repeat(5) + "ff")).isEqualTo(report);
     }
 
     @Test
     void noLeaderIsMissedIfNobodyReports() {
-        MemberReport refusal = StatusCall.silent(Member.voter(1, "a.example:1"), "refused");
+        MemberReport refusal = MemberStatusRpc.silent(Member.voter(1, "a.example:1"), "refused");
         assertThat(MemberReport.problems(List.of(refusal)))
                 .containsExactly(
                         "no member has told its status, so it is unknown whether the cluster works",

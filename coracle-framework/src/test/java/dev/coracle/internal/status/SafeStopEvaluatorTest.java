@@ -60,7 +60,7 @@ class SafeStopEvaluatorTest {
                         id,
                         hosts,
                         host -> replicas.containsKey(host.id())
-                                ? CompletableFuture.completedFuture(new HostStatusCall.Content(
+                                ? CompletableFuture.completedFuture(new HostStatusRpc.Content(
                                         host.id(), List.of(), List.of(replicas.get(host.id())), List.of()))
                                 : CompletableFuture.failedFuture(new IOException("silent")))
                 .join();

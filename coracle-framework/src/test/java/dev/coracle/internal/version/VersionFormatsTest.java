@@ -55,8 +55,9 @@ class VersionFormatsTest {
             @Override
             public void close() {}
         };
-        VersionCall call = new VersionCall(node, new RequestTimer(idle), new MemberTiming(() -> 0, 1, 10, 50));
-        VersionCall.Answer answer = new VersionCall.Answer(VERSION, "x");
+        MemberVersionRpc call =
+                new MemberVersionRpc(node, new RequestTimer(idle), new MemberTiming(() -> 0, 1, 10, 50));
+        MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
         assertThat(HEX.formatHex(answer.encode())).startsWith(reply);
     }
@@ -66,21 +67,21 @@ class VersionFormatsTest {
     void theAnswerStatesLevel5BehindWhatOlderMembersRead(boolean onDisk, String stated, String flag) throws Exception {
         String older = stated + "00000007" + "0000000178";
         String reply = older + "00000005" + flag;
-        VersionCall.Answer answer = new VersionCall.Answer(new CompatibilityVersion(5, onDisk, 7), "x");
+        MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(new CompatibilityVersion(5, onDisk, 7), "x");
         assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply);
-        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
-        assertThat(VersionCall.Answer.decode(HEX.parseHex(older)).version())
+        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(reply + "ff"))).isEqualTo(answer);
+        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(older)).version())
                 .isEqualTo(new CompatibilityVersion(3, onDisk, 7));
     }
 
     @Test
     void aFounderStatesItsLevelBehindWhatLevel8Reads() throws Exception {
         String reply = "0000000300000000" + "00000000" + "0000000900" + "00000003";
-        var answer = new VersionCall.Answer(
+        var answer = new MemberVersionRpc.Answer(
                 CompatibilityVersion.NORMALIZED_EFFECTS, "", new ClusterIdentityFile.Founding(3, 9));
         assertThat(HEX.formatHex(answer.encode())).isEqualTo(reply + "00000009");
-        assertThat(VersionCall.Answer.decode(answer.encode())).isEqualTo(answer);
-        assertThat(VersionCall.Answer.decode(HEX.parseHex(reply)).founding())
+        assertThat(MemberVersionRpc.Answer.decode(answer.encode())).isEqualTo(answer);
+        assertThat(MemberVersionRpc.Answer.decode(HEX.parseHex(reply)).founding())
                 .isEqualTo(new ClusterIdentityFile.Founding(3, 8));
     }
 

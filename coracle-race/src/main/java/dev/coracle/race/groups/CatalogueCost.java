@@ -1,11 +1,11 @@
 package dev.coracle.race.groups;
 
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupMap;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.GroupMetadataMap;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  */
 final class CatalogueCost {
     private static final List<Long> HOSTS =
-            LongStream.rangeClosed(1, CatalogueState.MAX_HOSTS).boxed().toList();
+            LongStream.rangeClosed(1, GroupCatalogueState.MAX_HOSTS).boxed().toList();
     private static final ImmutableGroupProperties TRAITS = new ImmutableGroupProperties("tenant", "", false);
     private static final int TURNS = 21;
     private static final int CYCLES = 200;
@@ -54,7 +54,7 @@ final class CatalogueCost {
      * groups, and the second for one with the maximum number of groups. The two cases are measured alternately.
      */
     static double[] compare() {
-        List<CatalogueCost> sizes = List.of(new CatalogueCost(20), new CatalogueCost(CatalogueState.MAX_GROUPS));
+        List<CatalogueCost> sizes = List.of(new CatalogueCost(20), new CatalogueCost(GroupCatalogueState.MAX_GROUPS));
         double[][] micros = new double[sizes.size()][TURNS];
         for (int turn = 0; turn < TURNS; turn++) {
             for (int size = 0; size < sizes.size(); size++) {
@@ -69,30 +69,30 @@ final class CatalogueCost {
     private double time() {
         long beginNanos = System.nanoTime();
         for (int i = 0; i < CYCLES; i++) {
-            CatalogueGroupRecord row = create();
-            apply(new CatalogueCommand.Delete(row.name(), row.id(), true));
-            apply(new CatalogueCommand.Dropped(row.hosts().stream()
-                    .map(host -> new CatalogueCommand.Dropped.Stop(row.name(), row.id(), host, 3))
+            GroupMetadata row = create();
+            apply(new GroupCatalogueCommand.Delete(row.name(), row.id(), true));
+            apply(new GroupCatalogueCommand.Dropped(row.hosts().stream()
+                    .map(host -> new GroupCatalogueCommand.Dropped.Stop(row.name(), row.id(), host, 3))
                     .toList()));
         }
         return (System.nanoTime() - beginNanos) / 1e3 / CYCLES;
     }
 
-    private CatalogueGroupRecord create() {
-        CatalogueState state = catalogues.get(0).state();
+    private GroupMetadata create() {
+        GroupCatalogueState state = catalogues.get(0).state();
         String name = "tenant-" + state.nextGroup();
-        apply(new CatalogueCommand.Create(
-                new CatalogueCommand.Declare(List.of(new GroupDeclaration(name, 0, TRAITS, 0)), 1),
+        apply(new GroupCatalogueCommand.Create(
+                new GroupCatalogueCommand.Declare(List.of(new GroupDeclaration(name, 0, TRAITS, 0)), 1),
                 Map.of(name, new PlacementPlanner(state, survey).placeNow(name, TRAITS.type(), 3)),
                 state.nextKey()));
         return catalogues.get(0).state().require(name);
     }
 
-    private void apply(CatalogueCommand command) {
-        byte[] entry = CatalogueCommand.CODEC.encode(command);
+    private void apply(GroupCatalogueCommand command) {
+        byte[] entry = GroupCatalogueCommand.CODEC.encode(command);
         for (GroupCatalogue catalogue : catalogues) {
-            CatalogueGroupMap before = catalogue.state().groups();
-            String result = catalogue.apply(CatalogueCommand.CODEC.decode(entry));
+            GroupMetadataMap before = catalogue.state().groups();
+            String result = catalogue.apply(GroupCatalogueCommand.CODEC.decode(entry));
             if (!result.equals(GroupCatalogue.ACCEPTED)
                     || catalogue.state().groups().changedSince(before).size() > 1) {
                 throw new IllegalStateException(command + " has ended with \"" + result + "\"");

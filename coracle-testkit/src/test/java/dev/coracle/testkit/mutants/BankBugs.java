@@ -11,7 +11,7 @@ final class BankBugs {
             new Mutant(
                     "a release with other effects goes unnoticed",
                     RULE,
-                    "internal/effects/state/EffectMismatchDetector.java",
+                    "internal/effects/state/SideEffectDivergenceDetector.java",
                     "if (!agrees) {",
                     "if (false) {"),
             new Mutant(
@@ -23,7 +23,7 @@ final class BankBugs {
             new Mutant(
                     "a copy is not held",
                     RULE,
-                    "internal/effects/leader/EffectActivationProposer.java",
+                    "internal/effects/leader/SideEffectActivationProposer.java",
                     "!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)",
                     "false"),
             new Mutant(
@@ -35,7 +35,7 @@ final class BankBugs {
             new Mutant(
                     "a group takes a return before it has logged the receipt",
                     RULE,
-                    "internal/effects/leader/MessageReceiptSynchronizer.java",
+                    "internal/effects/leader/MessageAckSynchronizer.java",
                     "!state.hasPending(address)",
                     "true"));
 

@@ -306,13 +306,13 @@ final class HarnessBugs {
             new Mutant(
                     "an older version starts after the way back is closed",
                     VERSIONS,
-                    "internal/version/DirectoryMinimumVersion.java",
+                    "internal/version/DataDirectoryDowngradeGuard.java",
                     "if (!settings.version().covers(floor)) {",
                     "if (floor.level() < 0) {"),
             new Mutant(
                     "a joiner's version is not checked",
                     VERSIONS,
-                    "internal/version/DirectoryMinimumVersion.java",
+                    "internal/version/DataDirectoryDowngradeGuard.java",
                     "if (floor.isNone()) {",
                     "if (floor.level() >= 0) {"),
             new Mutant(
@@ -426,7 +426,7 @@ final class HarnessBugs {
             new Mutant(
                     "a member does not tell that it hangs while it pins its state",
                     HARM,
-                    "internal/state/SnapshotCapturePermit.java",
+                    "internal/state/SnapshotCaptureLock.java",
                     "return pinning;",
                     "return false;"),
             new Mutant(

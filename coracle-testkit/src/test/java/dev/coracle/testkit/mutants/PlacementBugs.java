@@ -15,9 +15,9 @@ final class PlacementBugs {
             new Mutant(
                     "a replica that returns to a host has its old id",
                     "NUMBERS_USED_ONCE",
-                    "internal/catalogue/CatalogueTransition.java",
-                    "new CatalogueReplicaRecord((long) additions << Integer.SIZE | host,",
-                    "new CatalogueReplicaRecord(assignment == null ? (long) additions << Integer.SIZE | host : host,"),
+                    "internal/catalogue/GroupCatalogueCommandApplier.java",
+                    "new ReplicaMetadata((long) additions << Integer.SIZE | host,",
+                    "new ReplicaMetadata(assignment == null ? (long) additions << Integer.SIZE | host : host,"),
             new Mutant(
                     "moves go on when the hosts are even",
                     "PLACEMENT_SETTLES",
@@ -93,7 +93,7 @@ final class PlacementBugs {
             new Mutant(
                     "the messages to a group that does not exist are dropped",
                     "CREATED_GROUPS_KEEP_ALL",
-                    "internal/effects/state/EffectEntryApplier.java",
+                    "internal/effects/state/OutboxAndTimerEntryApplier.java",
                     "if (!message.isReturn()) {",
                     "if (message.isReturn()) {"));
 

@@ -10,7 +10,7 @@ final class StoreBugs {
             bug(
                     "time is taken off a lease whatever its stamp is",
                     Invariant.ONE_VALID_HOLD,
-                    "model/StoreStateTransition.java",
+                    "model/StoreCommandApplier.java",
                     "lease.stamp() != aging.stamp() || ",
                     ""),
             bug(
@@ -34,7 +34,7 @@ final class StoreBugs {
             bug(
                     "revisions do not jump in a restored cluster",
                     Invariant.TOKENS_RISE,
-                    "model/StoreStateTransition.java",
+                    "model/StoreCommandApplier.java",
                     "Math.max(micros, state.revision() + 1)",
                     "state.revision() + 1"),
             bug(

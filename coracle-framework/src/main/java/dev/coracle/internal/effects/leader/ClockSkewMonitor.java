@@ -76,7 +76,7 @@ public final class ClockSkewMonitor {
     private volatile boolean statusIsWanted;
 
     public ClockSkewMonitor(
-            EffectProposer proposals,
+            OutboxAndTimerEntryProposer proposals,
             ClockComparisonPeers peers,
             RequestTimer timer,
             ClockSkewLeaderTransfer handover,

@@ -51,10 +51,10 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
      * in that batch.
      */
     public record Conditions(
-            EffectActivationPolicy beginPolicy,
+            SideEffectActivationPolicy beginPolicy,
             GroupDeletionFence closure,
-            EffectMemoryLimits limits,
-            EffectStatusReporter report,
+            OutboxAndTimerMemoryLimits limits,
+            OutboxAndTimerStatusReporter report,
             Supplier<CompatibilityVersion> requiredVersion,
             StateMachineLivenessProbe probe) {}
 
@@ -62,11 +62,11 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     private final Codec<C> commands;
     private final Conditions conditions;
     private final RunningCommandTracker tracker;
-    private final EffectProposer proposals;
+    private final OutboxAndTimerEntryProposer proposals;
     private final MemberTiming timing;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerThread worker;
     private final Consumer<Throwable> stop;
-    private final LeaderCallQueue<R> calls;
+    private final PendingLeaderCallQueue<R> calls;
     private final WakeUpScheduler alarm;
 
     /**
@@ -104,8 +104,8 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
             MemberConfiguration<C, R, ?> settings,
             Conditions conditions,
             RunningCommandTracker tracker,
-            EffectProposer proposals,
-            EffectProcessingThread worker,
+            OutboxAndTimerEntryProposer proposals,
+            OutboxAndTimerThread worker,
             Consumer<Throwable> stop) {
         this.machine = machine;
         this.conditions = conditions;
@@ -115,13 +115,13 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         this.stop = stop;
         commands = settings.commands;
         timing = proposals.timing();
-        calls = new LeaderCallQueue<>(timing, worker, settings.maxPendingBytes);
+        calls = new PendingLeaderCallQueue<>(timing, worker, settings.maxPendingBytes);
         alarm = new WakeUpScheduler(timing, worker);
     }
 
     @Override
     public void submit(StateMachineCallTask<R> call, long deadlineNanos, Reply<R> reply) {
-        Failure refusal = calls.add(new LeaderCallQueue.Waiting<>(call, deadlineNanos, reply));
+        Failure refusal = calls.add(new PendingLeaderCallQueue.Waiting<>(call, deadlineNanos, reply));
         if (refusal == null) {
             wake();
         } else {
@@ -266,7 +266,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
             }
         }
         Optional<C> command = tracker.asApply(() -> CallbackDispatcher.withoutWaits(() -> machine.decide(turn)));
-        List<LeaderCallQueue.Answered<R>> answers = calls.endTurn(turn.term);
+        List<PendingLeaderCallQueue.Answered<R>> answers = calls.endTurn(turn.term);
         if (answers == null || (command.isEmpty() && answers.isEmpty())) {
             turn.handovers.forEach(Runnable::run);
             return false;
@@ -281,7 +281,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         return true;
     }
 
-    private void onApplied(Turn turn, List<LeaderCallQueue.Answered<R>> answers) {
+    private void onApplied(Turn turn, List<PendingLeaderCallQueue.Answered<R>> answers) {
         try {
             turn.handovers.forEach(Runnable::run);
             // Send the responses without the usual watchdog that detects blocked callbacks. The watchdog is not needed,
@@ -295,7 +295,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         }
     }
 
-    private void onFailure(List<LeaderCallQueue.Answered<R>> answers, Failure failure) {
+    private void onFailure(List<PendingLeaderCallQueue.Answered<R>> answers, Failure failure) {
         pause();
         Failure told = failure.kind() == Failure.Kind.COMMAND_REFUSED
                 ? ReplyCallbacks.failure(Failure.Kind.LOST, failure.text())
@@ -325,7 +325,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
         @Override
         public Optional<DecidingStateMachine.Call<C, R>> nextCall() {
-            for (LeaderCallQueue.Waiting<R> next = closed ? null : calls.begin(term);
+            for (PendingLeaderCallQueue.Waiting<R> next = closed ? null : calls.begin(term);
                     next != null;
                     next = calls.begin(term)) {
                 patienceNanos = Math.max(patienceNanos, next.deadlineNanos() - beginNanos);
@@ -401,10 +401,10 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
     private final class Call implements DecidingStateMachine.Call<C, R> {
         private final Turn turn;
-        private final LeaderCallQueue.Waiting<R> waiting;
+        private final PendingLeaderCallQueue.Waiting<R> waiting;
         private final C request;
 
-        Call(Turn turn, LeaderCallQueue.Waiting<R> waiting, C request) {
+        Call(Turn turn, PendingLeaderCallQueue.Waiting<R> waiting, C request) {
             this.turn = turn;
             this.waiting = waiting;
             this.request = request;
@@ -427,7 +427,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
         @Override
         public void refuseAsFull() {
-            EffectMemoryLimits limits = conditions.limits;
+            OutboxAndTimerMemoryLimits limits = conditions.limits;
             calls.refuse(waiting, conditions.report.overloaded(turn.roomBytes == 0 ? limits.backlog : limits.received));
         }
     }

@@ -2,8 +2,8 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -31,8 +31,8 @@ final class DeliveryAckProposer {
      */
     private static final int ID_BYTES = 25;
 
-    private final EffectProposer proposals;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final OutboxAndTimerThread worker;
 
     /**
      * The acknowledgements that have not been written to the log yet. They are kept in order of arrival, so that no
@@ -48,7 +48,7 @@ final class DeliveryAckProposer {
 
     private boolean busy;
 
-    DeliveryAckProposer(EffectProposer proposals, EffectProcessingThread worker) {
+    DeliveryAckProposer(OutboxAndTimerEntryProposer proposals, OutboxAndTimerThread worker) {
         this.proposals = proposals;
         this.worker = worker;
     }
@@ -74,7 +74,7 @@ final class DeliveryAckProposer {
         busy = true;
         long restNanos = unlogged.isEmpty() ? REST_NANOS : 0;
         proposals.propose(
-                new EffectLogEntry.Acknowledge(mark, ids),
+                new OutboxAndTimerLogEntry.Acknowledge(mark, ids),
                 worker.<@Nullable Object>reply(applied -> rest(restNanos, again), failure -> {
                     ids.forEach(unlogged::putIfAbsent);
                     rest(RETRY_NANOS, again);

@@ -1,9 +1,9 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.effects.state.EffectState;
-import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.PendingSideEffect;
 import dev.coracle.node.Reply;
 import java.util.List;
 import java.util.Objects;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fires each due timer by proposing a log entry for it. Runs only on the leader, and only on its
- * {@code EffectProcessingThread}.
+ * {@code OutboxAndTimerThread}.
  */
 public final class DueTimerProposer {
     private static final int MAX_IN_FLIGHT = 512;
@@ -26,12 +26,12 @@ public final class DueTimerProposer {
      */
     private static final int MAX_NAME_BYTES = 1024;
 
-    private final EffectState state;
+    private final OutboxAndTimerState state;
     private final GroupDeletionFence closure;
-    private final EffectMemoryLimits limits;
+    private final OutboxAndTimerMemoryLimits limits;
     private final ProposalThrottle pacer;
-    private final EffectProposer proposals;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final OutboxAndTimerThread worker;
 
     private final WakeUpScheduler alarm;
 
@@ -45,12 +45,12 @@ public final class DueTimerProposer {
     private int batchLimit = MAX_IN_FLIGHT;
 
     public DueTimerProposer(
-            EffectState state,
+            OutboxAndTimerState state,
             GroupDeletionFence closure,
-            EffectMemoryLimits limits,
+            OutboxAndTimerMemoryLimits limits,
             ProposalThrottle pacer,
-            EffectProposer proposals,
-            EffectProcessingThread worker) {
+            OutboxAndTimerEntryProposer proposals,
+            OutboxAndTimerThread worker) {
         this.state = state;
         this.closure = closure;
         this.limits = limits;
@@ -82,7 +82,7 @@ public final class DueTimerProposer {
             alarm.ringIn(proposals.timing().electionNanos(), again);
         } else {
             long knownIndex = state.recordedIndex();
-            List<PendingEffect> due =
+            List<PendingSideEffect> due =
                     state.dueTimers(nowMillis, (int) Math.max(1, Math.min(batchLimit, pacer.window())));
             if (!due.isEmpty()) {
                 fire(
@@ -94,14 +94,14 @@ public final class DueTimerProposer {
         }
     }
 
-    private EffectLogEntry entryFor(PendingEffect timer, PendingEffect first, long knownIndex) {
+    private OutboxAndTimerLogEntry entryFor(PendingSideEffect timer, PendingSideEffect first, long knownIndex) {
         return state.isRecording() && timer.name().length() <= MAX_NAME_BYTES
-                ? new EffectLogEntry.FireTimer(
+                ? new OutboxAndTimerLogEntry.FireTimer(
                         timer.name(), timer.id().index(), timer.timeMillis(), first.timeMillis(), knownIndex)
-                : new EffectLogEntry.Fire();
+                : new OutboxAndTimerLogEntry.Fire();
     }
 
-    private void fire(List<EffectLogEntry> entries, Runnable again) {
+    private void fire(List<OutboxAndTimerLogEntry> entries, Runnable again) {
         firing = true;
         AtomicInteger open = new AtomicInteger(entries.size());
         AtomicInteger fired = new AtomicInteger();
@@ -128,7 +128,7 @@ public final class DueTimerProposer {
                     countDown.run();
                 });
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        for (EffectLogEntry entry : entries) {
+        for (OutboxAndTimerLogEntry entry : entries) {
             pacer.submit(deadlineNanos, reply, turn -> proposals.propose(entry, deadlineNanos, turn));
         }
     }

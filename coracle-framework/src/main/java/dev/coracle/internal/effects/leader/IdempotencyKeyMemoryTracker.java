@@ -8,12 +8,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * log entry, so this class checks for expired keys periodically. It runs on both leaders and followers. Thread-safe.
  */
 public final class IdempotencyKeyMemoryTracker {
-    private final EffectMemoryLimits limits;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerMemoryLimits limits;
+    private final OutboxAndTimerThread worker;
     private final MemberTiming timing;
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    public IdempotencyKeyMemoryTracker(EffectMemoryLimits limits, EffectProcessingThread worker, MemberTiming timing) {
+    public IdempotencyKeyMemoryTracker(
+            OutboxAndTimerMemoryLimits limits, OutboxAndTimerThread worker, MemberTiming timing) {
         this.limits = limits;
         this.worker = worker;
         this.timing = timing;

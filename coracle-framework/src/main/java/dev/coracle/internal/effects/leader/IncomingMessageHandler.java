@@ -7,10 +7,10 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.PendingSideEffect;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -33,27 +33,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncomingMessageHandler<C> {
     private final MemberConfiguration<C, ?, ?> settings;
-    private final EffectState state;
-    private final EffectActivationPolicy beginPolicy;
+    private final OutboxAndTimerState state;
+    private final SideEffectActivationPolicy beginPolicy;
     private final MessageRecipientSynchronizer addresses;
-    private final MessageReceiptSynchronizer receipts;
+    private final MessageAckSynchronizer receipts;
     private final GroupDeletionFence closure;
-    private final EffectMemoryLimits limits;
+    private final OutboxAndTimerMemoryLimits limits;
     private final ProposalThrottle pacer;
-    private final EffectStatusReporter report;
-    private final EffectProposer proposals;
+    private final OutboxAndTimerStatusReporter report;
+    private final OutboxAndTimerEntryProposer proposals;
 
     public IncomingMessageHandler(
             MemberConfiguration<C, ?, ?> settings,
-            EffectState state,
-            EffectActivationPolicy beginPolicy,
+            OutboxAndTimerState state,
+            SideEffectActivationPolicy beginPolicy,
             MessageRecipientSynchronizer addresses,
-            MessageReceiptSynchronizer receipts,
+            MessageAckSynchronizer receipts,
             GroupDeletionFence closure,
-            EffectMemoryLimits limits,
+            OutboxAndTimerMemoryLimits limits,
             ProposalThrottle pacer,
-            EffectStatusReporter report,
-            EffectProposer proposals) {
+            OutboxAndTimerStatusReporter report,
+            OutboxAndTimerEntryProposer proposals) {
         this.settings = settings;
         this.state = state;
         this.beginPolicy = beginPolicy;
@@ -74,7 +74,7 @@ public final class IncomingMessageHandler<C> {
         // Look up the last message that this group has applied from the sender. Even a new leader that lags behind may
         // acknowledge that message, because applied entries are committed.
         DeliveryReceipt known = state.receiptFor(delivery.sender());
-        EffectMemoryLimits.Part full = fullFor(delivery, true);
+        OutboxAndTimerMemoryLimits.Part full = fullFor(delivery, true);
         Failure refusal = refusalOf(delivery);
         if (settings.group.isEmpty()) {
             reply.failed(ReplyCallbacks.refused("only the groups of a RaftHost take messages"));
@@ -103,7 +103,7 @@ public final class IncomingMessageHandler<C> {
         return closure.isComplete() ? GroupDeletionFence.REFUSAL : null;
     }
 
-    private boolean needsRoom(PendingEffect item) {
+    private boolean needsRoom(PendingSideEffect item) {
         try {
             MessagePayload message = MessagePayload.decode(item.payload());
             return message.isReturn() || check(message).room();
@@ -112,8 +112,8 @@ public final class IncomingMessageHandler<C> {
         }
     }
 
-    private EffectMemoryLimits.@Nullable Part fullFor(InterGroupMessageBatch delivery, boolean needsRoom) {
-        EffectMemoryLimits.Part full = limits.full(needsRoom);
+    private OutboxAndTimerMemoryLimits.@Nullable Part fullFor(InterGroupMessageBatch delivery, boolean needsRoom) {
+        OutboxAndTimerMemoryLimits.Part full = limits.full(needsRoom);
         return full != null
                         && limits.fill() > delivery.fill()
                         && !delivery.senderName().equals(settings.group)
@@ -123,11 +123,11 @@ public final class IncomingMessageHandler<C> {
 
     private void checkAndPropose(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply)
             throws MalformedException {
-        List<EffectLogEntry.Receive> entries = new ArrayList<>();
+        List<OutboxAndTimerLogEntry.Receive> entries = new ArrayList<>();
         Set<EffectId> addingNothing = new HashSet<>();
         CompatibilityVersion needed = CompatibilityVersion.NONE;
         EffectId predecessor = delivery.predecessor();
-        for (PendingEffect item : delivery.messages()) {
+        for (PendingSideEffect item : delivery.messages()) {
             MessagePayload message = MessagePayload.decode(item.payload());
             String refusal = "";
             try {
@@ -141,7 +141,7 @@ public final class IncomingMessageHandler<C> {
                 refusal = MessagePayload.shortened(String.valueOf(e.getMessage()));
                 refusal = refusal.isEmpty() ? "no reason is given" : refusal;
             }
-            entries.add(new EffectLogEntry.Receive(
+            entries.add(new OutboxAndTimerLogEntry.Receive(
                     delivery.mark(),
                     delivery.sender(),
                     delivery.senderName(),
@@ -169,7 +169,7 @@ public final class IncomingMessageHandler<C> {
      */
     private void propose(
             InterGroupMessageBatch delivery,
-            List<EffectLogEntry.Receive> entries,
+            List<OutboxAndTimerLogEntry.Receive> entries,
             Set<EffectId> addingNothing,
             long term,
             long deadlineNanos,
@@ -179,7 +179,7 @@ public final class IncomingMessageHandler<C> {
             // Skip the remaining messages after a failure, because a message is applied only directly after its
             // predecessor.
             Failure failure = collector.failure != null ? collector.failure : refusalOf(delivery);
-            EffectMemoryLimits.Part full =
+            OutboxAndTimerMemoryLimits.Part full =
                     failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
             if (failure != null) {
                 turn.failed(failure);

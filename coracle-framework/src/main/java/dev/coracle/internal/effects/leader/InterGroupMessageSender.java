@@ -2,8 +2,8 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.CommandVersionGate;
@@ -16,17 +16,17 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
             "this group is a copy, and holds its events, timers and messages. `cluster effects --release` lets them go, and so repeats what the original has done";
 
     private final MessageRecipientSynchronizer addresses;
-    private final EffectProposer proposals;
+    private final OutboxAndTimerEntryProposer proposals;
     private final CommandVersionGate gate;
-    private final EffectMemoryLimits limits;
+    private final OutboxAndTimerMemoryLimits limits;
     private final MessageGapTracker gaps;
 
     public InterGroupMessageSender(
             MessageRecipientSynchronizer addresses,
             MessageGapTracker gaps,
-            EffectProposer proposals,
+            OutboxAndTimerEntryProposer proposals,
             CommandVersionGate gate,
-            EffectMemoryLimits limits) {
+            OutboxAndTimerMemoryLimits limits) {
         this.addresses = addresses;
         this.proposals = proposals;
         this.gate = gate;
@@ -35,7 +35,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     }
 
     @Override
-    public void send(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
+    public void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         MessageRecipientSynchronizer.Target target = addresses.targetOf(batch.address());
         if (batch.origin().isHeldCopy()) {
             reply.failed(ReplyCallbacks.refused(HELD));
@@ -47,7 +47,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     }
 
     private void deliver(
-            EffectState.Batch batch, MessageRecipientSynchronizer.Target target, Reply<DeliveryReceipt> reply) {
+            OutboxAndTimerState.Batch batch, MessageRecipientSynchronizer.Target target, Reply<DeliveryReceipt> reply) {
         InterGroupMessageBatch delivery = new InterGroupMessageBatch(
                 batch.origin().identity(),
                 batch.origin().group(),
@@ -77,7 +77,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     }
 
     private void check(
-            EffectState.Batch batch,
+            OutboxAndTimerState.Batch batch,
             MessageRecipientSynchronizer.Target target,
             DeliveryReceipt receipt,
             Reply<DeliveryReceipt> reply) {

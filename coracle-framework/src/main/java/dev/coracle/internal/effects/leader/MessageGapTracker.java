@@ -4,9 +4,9 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Gap;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
@@ -25,11 +25,11 @@ public final class MessageGapTracker {
     static final String RECIPIENT_GONE = GAP
             + ": this one was restored or recovered, and the recipient is gone. Restore that from the same backup, or have the messages returned with `cluster effects --accept-gap`";
 
-    private record Found(long recipientCluster, EffectLogEntry.CloseGap ends) {}
+    private record Found(long recipientCluster, OutboxAndTimerLogEntry.CloseGap ends) {}
 
-    private final EffectState state;
+    private final OutboxAndTimerState state;
     private final MessageRecipientSynchronizer addresses;
-    private final EffectProposer proposals;
+    private final OutboxAndTimerEntryProposer proposals;
 
     /**
      * The gaps that this leader has found in the group's outgoing messages, by recipient name. The map may still
@@ -37,7 +37,8 @@ public final class MessageGapTracker {
      */
     private final Map<String, Found> found = new ConcurrentSkipListMap<>();
 
-    public MessageGapTracker(EffectState state, MessageRecipientSynchronizer addresses, EffectProposer proposals) {
+    public MessageGapTracker(
+            OutboxAndTimerState state, MessageRecipientSynchronizer addresses, OutboxAndTimerEntryProposer proposals) {
         this.state = state;
         this.addresses = addresses;
         this.proposals = proposals;
@@ -71,7 +72,8 @@ public final class MessageGapTracker {
             EffectId before = state.lastMessageUpTo(group, EffectId.NONE);
             new RetryingRequest<>(
                             target.route(),
-                            EffectQueryTask.receiptFor(group, state.origin().identity()),
+                            OutboxAndTimerQueryTask.receiptFor(
+                                    group, state.origin().identity()),
                             deadlineNanos,
                             ReplyCallbacks.<DeliveryReceipt>onDone(reply, receipt -> {
                                 EffectId delivered = state.lastMessageUpTo(group, receipt.last());
@@ -95,7 +97,8 @@ public final class MessageGapTracker {
                 group,
                 new Found(
                         target.recipientCluster(),
-                        new EffectLogEntry.CloseGap(group, state.lastMessageUpTo(group, receipt.last()), receipt)));
+                        new OutboxAndTimerLogEntry.CloseGap(
+                                group, state.lastMessageUpTo(group, receipt.last()), receipt)));
     }
 
     private boolean isOpen(Found gap) {
@@ -159,7 +162,7 @@ public final class MessageGapTracker {
         } else if (gap != null && state.isRecording()) {
             proposals.propose(gap.ends, deadlineNanos, reply);
         } else if (state.positions().delivered().containsKey(group)) {
-            proposals.propose(new EffectLogEntry.AcceptGap(group), deadlineNanos, reply);
+            proposals.propose(new OutboxAndTimerLogEntry.AcceptGap(group), deadlineNanos, reply);
         } else {
             reply.failed(ReplyCallbacks.refused("the sender knows of no message to \"" + group
                     + "\". Accept this gap when one waits, or after `cluster require --level 8`"));

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
@@ -19,15 +19,15 @@ public interface MessageRecipientLookup {
     }
 
     /** Returns this host's current view of the catalogue, which may be stale. */
-    default CatalogueState catalogue() {
-        return CatalogueState.EMPTY;
+    default GroupCatalogueState catalogue() {
+        return GroupCatalogueState.EMPTY;
     }
 
     /**
      * Completes {@code reply} with the up-to-date catalogue of groups. Fails {@code reply} if a majority of the hosts
      * cannot be reached.
      */
-    default void catchUp(Reply<CatalogueState> reply) {
+    default void catchUp(Reply<GroupCatalogueState> reply) {
         reply.done(catalogue());
     }
 
@@ -50,7 +50,7 @@ public interface MessageRecipientLookup {
     }
 
     /** Returns the route to a group, or null if this host does not know the group. */
-    default @Nullable LeaderRequestRouter routeTo(CatalogueGroupRecord group) {
+    default @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
         return null;
     }
 }

@@ -2,14 +2,14 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
@@ -33,10 +33,10 @@ public final class MessageRecipientSynchronizer {
     /** The route to a recipient, and the cluster IDs of the sender and the recipient. */
     record Target(LeaderRequestRouter route, long senderCluster, long recipientCluster) {}
 
-    private final EffectState state;
+    private final OutboxAndTimerState state;
     private final MessageRecipientLookup recipients;
-    private final EffectProposer proposals;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final OutboxAndTimerThread worker;
     private final long ownCluster;
 
     /**
@@ -48,10 +48,10 @@ public final class MessageRecipientSynchronizer {
     private boolean sweeping;
 
     public MessageRecipientSynchronizer(
-            EffectState state,
+            OutboxAndTimerState state,
             MessageRecipientLookup recipients,
-            EffectProposer proposals,
-            EffectProcessingThread worker,
+            OutboxAndTimerEntryProposer proposals,
+            OutboxAndTimerThread worker,
             long ownCluster) {
         this.state = state;
         this.recipients = recipients;
@@ -68,9 +68,9 @@ public final class MessageRecipientSynchronizer {
     @Nullable
     Target targetOf(OutboxAddress address) {
         String name = address.name();
-        CatalogueState catalogue = recipients.catalogue();
-        CatalogueGroupRecord first = catalogue.first(GroupNames.setOf(name));
-        CatalogueGroupRecord row = catalogue.group(name);
+        GroupCatalogueState catalogue = recipients.catalogue();
+        GroupMetadata first = catalogue.first(GroupNames.setOf(name));
+        GroupMetadata row = catalogue.group(name);
         RecipientNameBinding binding =
                 Objects.requireNonNullElse(state.bindingOf(GroupNames.setOf(name)), RecipientNameBinding.NONE);
         if (first == null
@@ -91,8 +91,8 @@ public final class MessageRecipientSynchronizer {
         return isCurrent(group, cluster, recipients.catalogue());
     }
 
-    private static boolean isCurrent(String group, long cluster, CatalogueState catalogue) {
-        CatalogueGroupRecord row = catalogue.group(group);
+    private static boolean isCurrent(String group, long cluster, GroupCatalogueState catalogue) {
+        GroupMetadata row = catalogue.group(group);
         return row != null && row.clusterId() == cluster;
     }
 
@@ -128,7 +128,7 @@ public final class MessageRecipientSynchronizer {
      */
     private boolean mayHaveMissedDeletion(String name) {
         RecipientNameBinding binding = state.bindingOf(name);
-        CatalogueGroupRecord first = recipients.catalogue().first(name);
+        GroupMetadata first = recipients.catalogue().first(name);
         return state.mayHaveAbandoned()
                 && recipients.isCreatedAtRunTime(name, "")
                 && first != null
@@ -136,8 +136,9 @@ public final class MessageRecipientSynchronizer {
     }
 
     private void correct(String name, long deadlineNanos, Reply<?> reply, Runnable next) {
-        CatalogueState catalogue = recipients.catalogue();
-        EffectLogEntry entry = recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
+        GroupCatalogueState catalogue = recipients.catalogue();
+        OutboxAndTimerLogEntry entry =
+                recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
         if (entry == null) {
             next.run();
         } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
@@ -164,10 +165,10 @@ public final class MessageRecipientSynchronizer {
      * Proposes a log entry that updates this group's record of a batch's recipient, because the recipient was created
      * or deleted. Fails the reply if the record is already up to date.
      */
-    void update(EffectState.Batch batch, Reply<DeliveryReceipt> reply) {
+    void update(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         String name = GroupNames.setOf(batch.address().name());
-        CatalogueState known = recipients.catalogue();
-        CatalogueGroupRecord first = known.first(name);
+        GroupCatalogueState known = recipients.catalogue();
+        GroupMetadata first = known.first(name);
         if (batch.address().kind() == OutboxAddress.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
             reply.failed(ReplyCallbacks.refused(MessageGapTracker.RECIPIENT_GONE));
             return;
@@ -182,7 +183,7 @@ public final class MessageRecipientSynchronizer {
         recipients.catchUp(ReplyCallbacks.of(
                 current -> propose(
                         !current.has(name) && isGone(name, batch, current)
-                                ? new EffectLogEntry.Abandon(name, RecipientNameBinding.NONE, batch.last())
+                                ? new OutboxAndTimerLogEntry.Abandon(name, RecipientNameBinding.NONE, batch.last())
                                 : correction(name, current),
                         reply),
                 failure -> {
@@ -194,13 +195,13 @@ public final class MessageRecipientSynchronizer {
                 }));
     }
 
-    private boolean isGone(String name, EffectState.Batch batch, CatalogueState current) {
+    private boolean isGone(String name, OutboxAndTimerState.Batch batch, GroupCatalogueState current) {
         return current.deletions().declared().contains(name)
                 || recipients.isCreatedAtRunTime(
                         name, MessagePayload.typeOf(batch.items().get(0).payload()));
     }
 
-    private void propose(@Nullable EffectLogEntry entry, Reply<DeliveryReceipt> reply) {
+    private void propose(@Nullable OutboxAndTimerLogEntry entry, Reply<DeliveryReceipt> reply) {
         if (entry == null) {
             reply.failed(ReplyCallbacks.refused("the hosts have no such group; declare, create or restore it"));
         } else {
@@ -212,15 +213,15 @@ public final class MessageRecipientSynchronizer {
      * Returns the log entry that updates this group's record of a recipient to match the catalogue. Returns null if the
      * record is already correct, or if the given catalogue is too stale to decide.
      */
-    private @Nullable EffectLogEntry correction(String name, CatalogueState catalogue) {
+    private @Nullable OutboxAndTimerLogEntry correction(String name, GroupCatalogueState catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);
-        CatalogueGroupRecord first = catalogue.first(name);
+        GroupMetadata first = catalogue.first(name);
         if (binding != null && isOfEarlierHosts(binding, first, catalogue)) {
-            return new EffectLogEntry.Bind(
+            return new OutboxAndTimerLogEntry.Bind(
                     name, 0, new RecipientNameBinding(~binding.cluster(), binding.group(), binding.senderCluster()));
         }
         if (binding != null && hasLostRecipient(name, binding, catalogue)) {
-            return new EffectLogEntry.Abandon(name, binding, EffectId.NONE);
+            return new OutboxAndTimerLogEntry.Abandon(name, binding, EffectId.NONE);
         }
         if (first == null) {
             return null;
@@ -230,9 +231,9 @@ public final class MessageRecipientSynchronizer {
             boolean isCurrent = binding != null
                     && binding.cluster() == recipients.clusterId()
                     && (binding.group() > first.id() || binding.equals(bindingTo(first)));
-            return isCurrent ? null : new EffectLogEntry.Bind(name, shards, bindingTo(first));
+            return isCurrent ? null : new OutboxAndTimerLogEntry.Bind(name, shards, bindingTo(first));
         }
-        return binding == null ? new EffectLogEntry.Resolve(name, shards) : null;
+        return binding == null ? new OutboxAndTimerLogEntry.Resolve(name, shards) : null;
     }
 
     /**
@@ -242,13 +243,13 @@ public final class MessageRecipientSynchronizer {
      * high for the current catalogue.
      */
     private boolean isOfEarlierHosts(
-            RecipientNameBinding binding, @Nullable CatalogueGroupRecord first, CatalogueState catalogue) {
+            RecipientNameBinding binding, @Nullable GroupMetadata first, GroupCatalogueState catalogue) {
         return binding.cluster() == recipients.clusterId()
                 && binding.senderCluster() != ownCluster
                 && (first == null ? binding.group() >= catalogue.nextGroup() : binding.group() > first.id());
     }
 
-    private RecipientNameBinding bindingTo(CatalogueGroupRecord first) {
+    private RecipientNameBinding bindingTo(GroupMetadata first) {
         return new RecipientNameBinding(recipients.clusterId(), first.id(), ownCluster);
     }
 
@@ -256,13 +257,13 @@ public final class MessageRecipientSynchronizer {
      * Returns whether a binding, which maps a recipient's name to a group ID, may date from before this group was
      * restored or recovered.
      */
-    private boolean isInherited(RecipientNameBinding binding, CatalogueState catalogue) {
+    private boolean isInherited(RecipientNameBinding binding, GroupCatalogueState catalogue) {
         return binding.equals(RecipientNameBinding.NONE)
                 ? isRestored(catalogue.group(state.origin().group()))
                 : binding.senderCluster() != ownCluster;
     }
 
-    private static boolean isRestored(@Nullable CatalogueGroupRecord row) {
+    private static boolean isRestored(@Nullable GroupMetadata row) {
         return row != null && row.isRestored();
     }
 
@@ -271,8 +272,8 @@ public final class MessageRecipientSynchronizer {
      * recipient were restored from backups, the restored recipient counts as the original one. The two groups may come
      * from the same backup. If they come from different backups, the recipient detects a gap in the messages.
      */
-    private boolean hasLostRecipient(String name, RecipientNameBinding binding, CatalogueState catalogue) {
-        CatalogueGroupRecord first = catalogue.first(name);
+    private boolean hasLostRecipient(String name, RecipientNameBinding binding, GroupCatalogueState catalogue) {
+        GroupMetadata first = catalogue.first(name);
         if (binding.equals(RecipientNameBinding.NONE)) {
             return first == null && catalogue.deletions().declared().contains(name);
         } else if (binding.cluster() != recipients.clusterId()) {
@@ -288,7 +289,7 @@ public final class MessageRecipientSynchronizer {
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
     }
 
-    private boolean awaitsRestore(String name, CatalogueState catalogue) {
+    private boolean awaitsRestore(String name, GroupCatalogueState catalogue) {
         RecipientNameBinding binding = state.bindingOf(name);
         return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
     }
@@ -299,7 +300,7 @@ public final class MessageRecipientSynchronizer {
      * recipients. Thread-safe.
      */
     public boolean hasSwept(long deleted) {
-        CatalogueState catalogue = recipients.catalogue();
+        GroupCatalogueState catalogue = recipients.catalogue();
         return catalogue.deleted() >= deleted
                 && state.recipients().stream().noneMatch(name -> {
                     RecipientNameBinding binding = state.bindingOf(name);
@@ -314,11 +315,11 @@ public final class MessageRecipientSynchronizer {
      * and a new group took the same name, the first message to the new group would be returned as undeliverable.
      */
     void sweep(Runnable again) {
-        CatalogueState catalogue = recipients.catalogue();
+        GroupCatalogueState catalogue = recipients.catalogue();
         if (sweeping || swept == catalogue.deleted() || !recipients.mayBeDeleted()) {
             return;
         }
-        List<EffectLogEntry> corrections = state.recipients().stream()
+        List<OutboxAndTimerLogEntry> corrections = state.recipients().stream()
                 .filter(name -> !awaitsRestore(name, catalogue) || mayForget(name))
                 .flatMap(name -> Stream.ofNullable(correction(name, catalogue)))
                 .limit(MAX_CORRECTIONS)

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -8,16 +8,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * time it is woken, it checks once for all such work. Thread-safe.
  */
 public final class OutboxAndTimerProcessor {
-    private final EffectActivationPolicy beginPolicy;
+    private final SideEffectActivationPolicy beginPolicy;
     private final MessageRecipientSynchronizer addresses;
     private final OutboxDispatcher dispatcher;
     private final DueTimerProposer timers;
     private final RequiredVersionProposer version;
-    private final DigestMismatchPoller changes;
-    private final EffectDigestProposer digests;
+    private final ChecksumMismatchResolver changes;
+    private final SideEffectChecksumProposer digests;
     private final IdempotencyKeyExpirer keys;
-    private final EffectProposer proposals;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final OutboxAndTimerThread worker;
     private final AtomicBoolean turnIsDue = new AtomicBoolean();
     private final Runnable again = this::wake;
 
@@ -35,16 +35,16 @@ public final class OutboxAndTimerProcessor {
     private boolean activating;
 
     public OutboxAndTimerProcessor(
-            EffectActivationPolicy beginPolicy,
+            SideEffectActivationPolicy beginPolicy,
             MessageRecipientSynchronizer addresses,
             OutboxDispatcher dispatcher,
             DueTimerProposer timers,
             RequiredVersionProposer version,
-            DigestMismatchPoller changes,
-            EffectDigestProposer digests,
+            ChecksumMismatchResolver changes,
+            SideEffectChecksumProposer digests,
             IdempotencyKeyExpirer keys,
-            EffectProposer proposals,
-            EffectProcessingThread worker) {
+            OutboxAndTimerEntryProposer proposals,
+            OutboxAndTimerThread worker) {
         this.beginPolicy = beginPolicy;
         this.addresses = addresses;
         this.dispatcher = dispatcher;
@@ -71,7 +71,7 @@ public final class OutboxAndTimerProcessor {
      * Wakes the loop if a change to the group's pending effects has created work for it. Most changes to idempotency
      * keys create none.
      */
-    public void onChange(EffectState.Sizes sizes) {
+    public void onChange(OutboxAndTimerState.Sizes sizes) {
         if (leadingTerm != 0 && (sizes.backlog() + sizes.timers() > 0 || keys.hasWork() || version.hasWork())) {
             wake();
         }

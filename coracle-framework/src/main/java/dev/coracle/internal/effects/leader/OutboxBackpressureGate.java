@@ -1,8 +1,8 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.CommandAdmissionGate;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * commands until effects are enabled, and refuses them while the pending effects exceed a memory limit.
  */
 public final class OutboxBackpressureGate implements CommandAdmissionGate {
-    private final EffectState state;
-    private final EffectActivationPolicy beginPolicy;
+    private final OutboxAndTimerState state;
+    private final SideEffectActivationPolicy beginPolicy;
     private final GroupDeletionFence closure;
-    private final EffectMemoryLimits limits;
+    private final OutboxAndTimerMemoryLimits limits;
     private final ProposalThrottle pacer;
-    private final EffectStatusReporter report;
+    private final OutboxAndTimerStatusReporter report;
     private final Clock calendar;
     private final EntryTimestampClock clock;
     private final long keepKeysMillis;
@@ -38,15 +38,15 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     private final int maxProposalBytes;
 
     public OutboxBackpressureGate(
-            EffectState state,
-            EffectActivationPolicy beginPolicy,
+            OutboxAndTimerState state,
+            SideEffectActivationPolicy beginPolicy,
             GroupDeletionFence closure,
-            EffectMemoryLimits limits,
+            OutboxAndTimerMemoryLimits limits,
             ProposalThrottle pacer,
-            EffectStatusReporter report,
+            OutboxAndTimerStatusReporter report,
             MemberConfiguration<?, ?, ?> settings,
             LogFormat format,
-            EffectProposer proposals) {
+            OutboxAndTimerEntryProposer proposals) {
         this.state = state;
         this.beginPolicy = beginPolicy;
         this.closure = closure;
@@ -101,7 +101,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
             reply.failed(GroupDeletionFence.REFUSAL);
             return false;
         }
-        EffectMemoryLimits.Part full = fullFor(data, needed);
+        OutboxAndTimerMemoryLimits.Part full = fullFor(data, needed);
         if (full != null) {
             reply.failed(report.overloaded(full));
         }
@@ -113,13 +113,13 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
      * known idempotency key is always accepted, because it uses no more memory and its caller must get the result. If
      * the limit on idempotency keys is reached, a new key is accepted only if an expired key can make room for it.
      */
-    private EffectMemoryLimits.@Nullable Part fullFor(byte[] data, CommandAppendPreconditions needed) {
-        EffectMemoryLimits.Part full = limits.full(needed.room());
+    private OutboxAndTimerMemoryLimits.@Nullable Part fullFor(byte[] data, CommandAppendPreconditions needed) {
+        OutboxAndTimerMemoryLimits.Part full = limits.full(needed.room());
         if (!hasKey(data) || (full == null && !limits.keys.isFull())) {
             return full;
         }
         long nowMillis = clock.estimateMillis();
-        if (state.hasKey(EffectLogEntry.Keyed.nameIn(data), nowMillis)) {
+        if (state.hasKey(OutboxAndTimerLogEntry.Keyed.nameIn(data), nowMillis)) {
             return null;
         }
         return full != null || state.counts().firstExpiryMillis() <= nowMillis ? full : limits.keys;
@@ -142,7 +142,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     private byte[] entryOf(byte[] data, long nowMillis) {
-        return hasKey(data) ? EffectLogEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
+        return hasKey(data) ? OutboxAndTimerLogEntry.Keyed.withExpiry(data, nowMillis + keepKeysMillis) : data;
     }
 
     /**

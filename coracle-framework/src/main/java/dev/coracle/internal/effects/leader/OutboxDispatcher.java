@@ -2,12 +2,12 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectState;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxAddress;
-import dev.coracle.internal.effects.state.PendingEffect;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.PendingSideEffect;
 import dev.coracle.node.Failure;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,21 +51,21 @@ public final class OutboxDispatcher {
      */
     private record Problem(EffectId last, String text) {}
 
-    private final EffectState state;
+    private final OutboxAndTimerState state;
     private final OutboxBatchSender publishers;
     private final OutboxBatchSender messages;
     private final DeliveryAckProposer acknowledgements;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerThread worker;
     private final MemberLogger log;
     private final Map<OutboxAddress, Progress> outboxes = new HashMap<>();
     private final Map<OutboxAddress, Problem> problems = new ConcurrentHashMap<>();
 
     public OutboxDispatcher(
-            EffectState state,
+            OutboxAndTimerState state,
             EventBatchSender publishers,
             InterGroupMessageSender messages,
-            EffectProposer proposals,
-            EffectProcessingThread worker,
+            OutboxAndTimerEntryProposer proposals,
+            OutboxAndTimerThread worker,
             MemberLogger log) {
         this.state = state;
         this.publishers = publishers;
@@ -95,7 +95,7 @@ public final class OutboxDispatcher {
         for (OutboxAddress address : state.pendingAddresses()) {
             pending.add(address);
             Progress progress = outboxes.computeIfAbsent(address, absent -> new Progress());
-            EffectState.Batch batch =
+            OutboxAndTimerState.Batch batch =
                     progress.busy ? null : state.batchAfter(address, progress.confirmed, progress.batchBytes);
             if (batch != null) {
                 progress.busy = true;
@@ -112,7 +112,8 @@ public final class OutboxDispatcher {
         acknowledgements.advance(again);
     }
 
-    private void onReceipt(EffectState.Batch batch, Progress progress, DeliveryReceipt receipt, Runnable again) {
+    private void onReceipt(
+            OutboxAndTimerState.Batch batch, Progress progress, DeliveryReceipt receipt, Runnable again) {
         OutboxAddress address = batch.address();
         if (progress.batchBytes < BATCH_BYTES) {
             progress.batchBytes = Math.min(BATCH_BYTES, 2 * Math.max(progress.batchBytes, bytesOf(batch)));
@@ -127,11 +128,11 @@ public final class OutboxDispatcher {
         again.run();
     }
 
-    private static long bytesOf(EffectState.Batch batch) {
-        return batch.items().stream().mapToLong(PendingEffect::bytes).sum();
+    private static long bytesOf(OutboxAndTimerState.Batch batch) {
+        return batch.items().stream().mapToLong(PendingSideEffect::bytes).sum();
     }
 
-    private void onFailure(EffectState.Batch batch, Progress progress, Failure failure, Runnable again) {
+    private void onFailure(OutboxAndTimerState.Batch batch, Progress progress, Failure failure, Runnable again) {
         OutboxAddress address = batch.address();
         if (address.kind() == OutboxAddress.Kind.TOPIC) {
             // Shrink the next batch. After the first failure, halve it, in case the receiver limits the request size.
@@ -142,12 +143,12 @@ public final class OutboxDispatcher {
         String problem = MessagePayload.shortened(
                         address.kind() == OutboxAddress.Kind.TOPIC
                                 ? failure.text()
-                                : CatalogueReplicaRecord.namingHosts(failure.text()))
+                                : ReplicaMetadata.namingHosts(failure.text()))
                 .replaceAll("\\p{Cc}", " ");
         problems.put(address, new Problem(batch.last(), problem));
         long pauseNanos = Math.max(FIRST_PAUSE_NANOS, Math.min(2 * progress.pauseNanos, MAX_PAUSE_NANOS));
         if (pauseNanos == MAX_PAUSE_NANOS && progress.pauseNanos < MAX_PAUSE_NANOS) {
-            log.delay(EffectStatusReporter.nameOf(address) + " wait: " + problem);
+            log.delay(OutboxAndTimerStatusReporter.nameOf(address) + " wait: " + problem);
         }
         progress.pauseNanos = pauseNanos;
         worker.schedule(

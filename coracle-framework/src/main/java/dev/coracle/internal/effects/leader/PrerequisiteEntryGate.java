@@ -20,7 +20,7 @@ final class PrerequisiteEntryGate {
         void run(long deadlineNanos, Reply<@Nullable Object> reply);
     }
 
-    private final EffectProposer proposals;
+    private final OutboxAndTimerEntryProposer proposals;
     private final RequestTimer timer;
     private final String subject;
     private final BooleanSupplier isMet;
@@ -42,7 +42,11 @@ final class PrerequisiteEntryGate {
      *     effects"
      */
     PrerequisiteEntryGate(
-            EffectProposer proposals, RequestTimer timer, String subject, BooleanSupplier isMet, Step step) {
+            OutboxAndTimerEntryProposer proposals,
+            RequestTimer timer,
+            String subject,
+            BooleanSupplier isMet,
+            Step step) {
         this.proposals = proposals;
         this.timer = timer;
         this.subject = subject;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the number of entries that a leader has proposed but not yet applied. The events, messages and timers that a
  * command creates are unknown until it is applied. Without this limit, a burst of small commands could pass the
- * {@link EffectMemoryLimits} and then fill every member's heap. Further requests wait in order, and are checked against
+ * {@link OutboxAndTimerMemoryLimits} and then fill every member's heap. Further requests wait in order, and are checked against
  * the memory limits when they leave the queue. Thread-safe.
  *
  * <p>The queue is bounded, because each caller limits its own pending requests.
@@ -54,9 +54,9 @@ public final class ProposalThrottle {
 
     private record Waiting(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {}
 
-    private final EffectMemoryLimits limits;
-    private final EffectProposer proposals;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerMemoryLimits limits;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final OutboxAndTimerThread worker;
     private final MemberLogger log;
 
     // The requests that are waiting to be proposed. Guarded by this.
@@ -93,7 +93,10 @@ public final class ProposalThrottle {
     private volatile boolean used;
 
     public ProposalThrottle(
-            EffectMemoryLimits limits, EffectProposer proposals, EffectProcessingThread worker, MemberLogger log) {
+            OutboxAndTimerMemoryLimits limits,
+            OutboxAndTimerEntryProposer proposals,
+            OutboxAndTimerThread worker,
+            MemberLogger log) {
         this.limits = limits;
         this.proposals = proposals;
         this.worker = worker;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.state.EffectLogEntry;
-import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
  * for {@link #advance}.
  */
 public final class RequiredVersionProposer {
-    private final EffectState state;
+    private final OutboxAndTimerState state;
     private final Supplier<CompatibilityVersion> logged;
     private final GroupVersions versions;
     private final CommandVersionGate gate;
-    private final EffectProposer proposals;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final OutboxAndTimerThread worker;
     private final PrerequisiteEntryGate upToDate;
 
     /**
@@ -58,14 +58,14 @@ public final class RequiredVersionProposer {
      * @param logged supplies the version that the group's applied entries require
      */
     public RequiredVersionProposer(
-            EffectState state,
+            OutboxAndTimerState state,
             MemberConfiguration<?, ?, ?> settings,
             Supplier<CompatibilityVersion> logged,
             GroupVersions versions,
             CommandVersionGate gate,
-            EffectProposer proposals,
+            OutboxAndTimerEntryProposer proposals,
             RequestTimer timer,
-            EffectProcessingThread worker) {
+            OutboxAndTimerThread worker) {
         this.state = state;
         this.logged = logged;
         this.versions = versions;
@@ -94,21 +94,21 @@ public final class RequiredVersionProposer {
      * Returns the log entry that switches this group to the format level that the cluster requires, or null if no
      * switch is needed.
      */
-    private @Nullable EffectLogEntry nextSwitch() {
+    private @Nullable OutboxAndTimerLogEntry nextSwitch() {
         if (!state.isUsed() || state.isNormalizing()) {
             return null;
         }
         CompatibilityVersion required = gate.required();
         if (required.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
-            return new EffectLogEntry.StartNormalizing();
+            return new OutboxAndTimerLogEntry.StartNormalizing();
         }
         return !state.isRecording() && required.covers(CompatibilityVersion.RECORDED_EFFECTS)
-                ? new EffectLogEntry.StartRecording()
+                ? new OutboxAndTimerLogEntry.StartRecording()
                 : null;
     }
 
     private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
-        EffectLogEntry entry = nextSwitch();
+        OutboxAndTimerLogEntry entry = nextSwitch();
         if (entry != null) {
             proposals.propose(entry, deadlineNanos, reply);
         } else {
@@ -198,7 +198,7 @@ public final class RequiredVersionProposer {
 
     /**
      * Makes one background attempt to record the cluster's required version in the group's log, even though no request
-     * is waiting for that. Called on the leader's {@code EffectProcessingThread}.
+     * is waiting for that. Called on the leader's {@code OutboxAndTimerThread}.
      */
     void advance(Runnable again) {
         if (hasWork()) {

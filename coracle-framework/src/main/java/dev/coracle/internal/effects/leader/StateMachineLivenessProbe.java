@@ -29,14 +29,15 @@ public final class StateMachineLivenessProbe {
 
     private final Supplier<List<Member>> members;
     private final Caller caller;
-    private final EffectProposer proposals;
+    private final OutboxAndTimerEntryProposer proposals;
 
     private List<CompletableFuture<byte[]>> replies = List.of();
     private long askedTerm;
     private long askedNanos;
     private long askedSlot;
 
-    public StateMachineLivenessProbe(Supplier<List<Member>> members, Caller caller, EffectProposer proposals) {
+    public StateMachineLivenessProbe(
+            Supplier<List<Member>> members, Caller caller, OutboxAndTimerEntryProposer proposals) {
         this.members = members;
         this.caller = caller;
         this.proposals = proposals;

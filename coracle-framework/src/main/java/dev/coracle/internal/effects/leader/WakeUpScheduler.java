@@ -14,12 +14,12 @@ final class WakeUpScheduler {
     private static final long MAX_SLEEP_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
     private final MemberTiming timing;
-    private final EffectProcessingThread worker;
+    private final OutboxAndTimerThread worker;
 
     /** The scheduled wake-up times on the monotonic clock, earliest first. Guarded by this. */
     private final Deque<Long> ringsAtNanos = new ArrayDeque<>();
 
-    WakeUpScheduler(MemberTiming timing, EffectProcessingThread worker) {
+    WakeUpScheduler(MemberTiming timing, OutboxAndTimerThread worker) {
         this.timing = timing;
         this.worker = worker;
     }

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class DueTimeOrderedSet {
     /** An item and its position in {@link #inOrderOfIds}. */
     private static final class Slot implements Comparable<Slot> {
-        final PendingEffect item;
+        final PendingSideEffect item;
         int place;
 
-        Slot(PendingEffect item, int place) {
+        Slot(PendingSideEffect item, int place) {
             this.item = item;
             this.place = place;
         }
@@ -63,7 +63,7 @@ final class DueTimeOrderedSet {
     }
 
     @Nullable
-    PendingEffect get(String name) {
+    PendingSideEffect get(String name) {
         Slot slot = byName.get(name);
         return slot == null ? null : slot.item;
     }
@@ -74,15 +74,15 @@ final class DueTimeOrderedSet {
     }
 
     /** Returns the items in the order of their times. */
-    Stream<PendingEffect> stream() {
+    Stream<PendingSideEffect> stream() {
         return byTime.stream().map(slot -> slot.item);
     }
 
     /**
      * Returns up to {@code limit} of the earliest items, and stops at the first item that does not meet the condition.
      */
-    List<PendingEffect> first(int limit, Predicate<PendingEffect> condition) {
-        List<PendingEffect> found = new ArrayList<>();
+    List<PendingSideEffect> first(int limit, Predicate<PendingSideEffect> condition) {
+        List<PendingSideEffect> found = new ArrayList<>();
         for (Slot slot : byTime) {
             if (found.size() == limit || !condition.test(slot.item)) {
                 break;
@@ -97,7 +97,7 @@ final class DueTimeOrderedSet {
      * removed or replaced, or if it must wait for an earlier timer.
      */
     @Nullable
-    PendingEffect take(EffectLogEntry.FireTimer fire) {
+    PendingSideEffect take(OutboxAndTimerLogEntry.FireTimer fire) {
         Slot slot = byName.get(fire.name());
         if (slot == null || slot.item.id().index() != fire.index()) {
             return null;
@@ -124,11 +124,11 @@ final class DueTimeOrderedSet {
     }
 
     private static Slot after(long timeMillis) {
-        return new Slot(new PendingEffect(EffectId.NONE, timeMillis, "", new byte[0]), Integer.MAX_VALUE);
+        return new Slot(new PendingSideEffect(EffectId.NONE, timeMillis, "", new byte[0]), Integer.MAX_VALUE);
     }
 
     /** Adds an item whose ID is greater than all others, and replaces any item of the same name. */
-    void put(PendingEffect item) {
+    void put(PendingSideEffect item) {
         remove(item.name());
         Slot slot = new Slot(item, inOrderOfIds.size());
         inOrderOfIds.add(slot);
@@ -140,8 +140,8 @@ final class DueTimeOrderedSet {
 
     /** Removes and returns the earliest item if it is due, and otherwise returns null. */
     @Nullable
-    PendingEffect takeDue(long nowMillis) {
-        PendingEffect first = byTime.isEmpty() ? null : byTime.first().item;
+    PendingSideEffect takeDue(long nowMillis) {
+        PendingSideEffect first = byTime.isEmpty() ? null : byTime.first().item;
         if (first == null || first.timeMillis() > nowMillis) {
             return null;
         }
@@ -174,7 +174,7 @@ final class DueTimeOrderedSet {
         }
     }
 
-    EffectSnapshotSection pin() {
+    OutboxAndTimerSnapshotSection pin() {
         int count = size();
         List<@Nullable Slot> pinned = new ArrayList<>(inOrderOfIds);
         return out -> {
@@ -189,7 +189,7 @@ final class DueTimeOrderedSet {
 
     void read(DataInputStream in) throws IOException {
         for (int left = in.readInt(); left > 0; left--) {
-            put(PendingEffect.read(in));
+            put(PendingSideEffect.read(in));
         }
     }
 }

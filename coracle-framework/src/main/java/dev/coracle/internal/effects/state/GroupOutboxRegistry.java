@@ -74,7 +74,7 @@ final class GroupOutboxRegistry {
                         .sum();
     }
 
-    void add(OutboxAddress address, PendingEffect item) {
+    void add(OutboxAddress address, PendingSideEffect item) {
         outboxes.computeIfAbsent(address, absent -> new OutboxQueue()).add(item);
         bytes += item.bytes();
     }
@@ -96,7 +96,7 @@ final class GroupOutboxRegistry {
      * recipient disagree on which message was delivered last. Does nothing if the gap has changed since the operator
      * saw it, or if the recipient is no longer known.
      */
-    void closeGap(EffectLogEntry.CloseGap gap) {
+    void closeGap(OutboxAndTimerLogEntry.CloseGap gap) {
         OutboxAddress address = OutboxAddress.ofGroup(gap.group());
         if (shards.containsKey(GroupNames.setOf(gap.group()))) {
             OutboxQueue outbox = outboxes.computeIfAbsent(address, absent -> new OutboxQueue());
@@ -115,7 +115,7 @@ final class GroupOutboxRegistry {
         shards.putIfAbsent(recipient, count);
         OutboxQueue waiting = outboxes.remove(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, recipient));
         for (int place = 0; waiting != null && place < waiting.size(); place++) {
-            PendingEffect item = waiting.get(place);
+            PendingSideEffect item = waiting.get(place);
             bytes -= item.bytes();
             add(addressOf(recipient, MessagePayload.keyHashOf(item.payload())), item);
         }
@@ -138,12 +138,12 @@ final class GroupOutboxRegistry {
     }
 
     /**
-     * Applies an {@link EffectLogEntry.Abandon} entry, which gives up on a recipient. Removes and returns the
+     * Applies an {@link OutboxAndTimerLogEntry.Abandon} entry, which gives up on a recipient. Removes and returns the
      * undelivered messages to that recipient. If the recipient was never looked up, messages after {@code last} are
      * kept. Does nothing if the recipient's name is no longer bound to {@code expected}.
      */
-    List<PendingEffect> abandon(String recipient, RecipientNameBinding expected, EffectId last) {
-        List<PendingEffect> removed = new ArrayList<>();
+    List<PendingSideEffect> abandon(String recipient, RecipientNameBinding expected, EffectId last) {
+        List<PendingSideEffect> removed = new ArrayList<>();
         if (!bindingOf(recipient).equals(expected)) {
             return removed;
         }
@@ -152,7 +152,7 @@ final class GroupOutboxRegistry {
         for (OutboxAddress address : addressesOf(recipient, count)) {
             OutboxQueue outbox = outboxes.remove(address);
             for (int place = 0; outbox != null && place < outbox.size(); place++) {
-                PendingEffect item = outbox.get(place);
+                PendingSideEffect item = outbox.get(place);
                 bytes -= item.bytes();
                 if (count == null && item.id().isAfter(last)) {
                     add(address, item);
@@ -194,9 +194,9 @@ final class GroupOutboxRegistry {
         bytes = outboxes.values().stream().mapToLong(OutboxQueue::bytes).sum();
     }
 
-    EffectSnapshotSection pin() {
+    OutboxAndTimerSnapshotSection pin() {
         Map<String, Integer> counts = new TreeMap<>(shards);
-        Map<OutboxAddress, EffectSnapshotSection> pinned = new TreeMap<>();
+        Map<OutboxAddress, OutboxAndTimerSnapshotSection> pinned = new TreeMap<>();
         outboxes.forEach((address, outbox) -> pinned.put(address, outbox.pin()));
         return out -> {
             out.writeInt(counts.size());
@@ -205,7 +205,7 @@ final class GroupOutboxRegistry {
                 out.writeInt(recipient.getValue());
             }
             out.writeInt(pinned.size());
-            for (Map.Entry<OutboxAddress, EffectSnapshotSection> outbox : pinned.entrySet()) {
+            for (Map.Entry<OutboxAddress, OutboxAndTimerSnapshotSection> outbox : pinned.entrySet()) {
                 out.writeByte(outbox.getKey().kind().number());
                 out.writeUTF(outbox.getKey().name());
                 outbox.getValue().write(out);

@@ -21,7 +21,7 @@ import java.util.Optional;
  * on the IDs of those events. It reads a snapshot and the later log entries, and needs no state machine.
  */
 public final class LastEventIdFinder {
-    private EffectSourceIdentity origin = EffectSourceIdentity.NONE;
+    private EventSourceIdentity origin = EventSourceIdentity.NONE;
     private EntryId last = new EntryId(0, 0);
 
     /** Returns an upper bound on the IDs of the events that a log ending with the given entry can have produced. */
@@ -48,7 +48,7 @@ public final class LastEventIdFinder {
         DataInputStream effects = ChunkedSnapshotSection.readFrom(buffered);
         // Skip the version byte. In every format version, the event source identity comes next.
         effects.skipNBytes(1);
-        origin = EffectSourceIdentity.read(effects);
+        origin = EventSourceIdentity.read(effects);
         buffered.reset();
         // Clear the mark, or the buffer would grow to hold the whole snapshot.
         buffered.mark(0);
@@ -64,8 +64,9 @@ public final class LastEventIdFinder {
         }
         last = entry.id();
         try {
-            if (data[0] == EntryEnvelope.EFFECTS && EffectLogEntry.decode(data) instanceof EffectLogEntry.Begin begin) {
-                origin = new EffectSourceIdentity(
+            if (data[0] == EntryEnvelope.EFFECTS
+                    && OutboxAndTimerLogEntry.decode(data) instanceof OutboxAndTimerLogEntry.Begin begin) {
+                origin = new EventSourceIdentity(
                         origin.hasBegunAs(begin.group()) ? origin.identity() : begin.identity(),
                         begin.group(),
                         origin.active() || begin.active(),

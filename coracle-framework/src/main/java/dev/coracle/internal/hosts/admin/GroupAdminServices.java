@@ -6,7 +6,7 @@ import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.RaftNodeHolder;
 import java.util.SplittableRandom;
@@ -30,7 +30,7 @@ public record GroupAdminServices(
     public static GroupAdminServices of(
             RaftNodeHolder root,
             long clusterId,
-            CatalogueEditor editor,
+            GroupCatalogueUpdater editor,
             ReplicaSet replicas,
             GroupTypeRegistry types,
             SharedReplicaFiles files,

@@ -2,17 +2,17 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupHostLayout;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.AwaitLeaderTask;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * queries the hosts once and needs one log entry.
  */
 public final class GroupCreator {
-    private static final int MAX_WAITING = 2 * CatalogueState.MAX_GROUPS;
+    private static final int MAX_WAITING = 2 * GroupCatalogueState.MAX_GROUPS;
 
     /**
      * A request to create a group. If a deleted group still occupies the name, the request waits for the name until the
@@ -55,7 +55,7 @@ public final class GroupCreator {
         }
     }
 
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final ReplicaSet replicas;
     private final GroupTypeRegistry types;
     private final RandomGenerator random;
@@ -66,7 +66,7 @@ public final class GroupCreator {
 
     private boolean busy;
 
-    GroupCreator(CatalogueEditor editor, ReplicaSet replicas, GroupTypeRegistry types, RandomGenerator random) {
+    GroupCreator(GroupCatalogueUpdater editor, ReplicaSet replicas, GroupTypeRegistry types, RandomGenerator random) {
         this.editor = editor;
         this.replicas = replicas;
         this.types = types;
@@ -113,7 +113,7 @@ public final class GroupCreator {
      * majority of the hosts is down. If the group's existence cannot be confirmed, queues the request for creation.
      */
     private void askExisting(Request request, int shard) {
-        List<CatalogueGroupRecord> rows = editor.state().all(request.group.name());
+        List<GroupMetadata> rows = editor.state().all(request.group.name());
         boolean fits = shard < rows.size() && rows.get(shard).traits().conflict(request.group.traits()) == null;
         LeaderRequestRouter route = fits ? replicas.routeTo(rows.get(shard)) : null;
         if (route == null) {
@@ -172,9 +172,9 @@ public final class GroupCreator {
                 0);
     }
 
-    private void awaitLeader(Request request, CatalogueState state, int shard) {
+    private void awaitLeader(Request request, GroupCatalogueState state, int shard) {
         List<String> names = request.group.groupNames();
-        CatalogueGroupRecord row = state.group(names.get(shard));
+        GroupMetadata row = state.group(names.get(shard));
         LeaderRequestRouter route = row == null || state.conflict(request.group) != null ? null : replicas.routeTo(row);
         if (route == null) {
             submit(request, editor.timing().tickNanos() / 10);
@@ -208,7 +208,7 @@ public final class GroupCreator {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers) {
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers) {
             PlacementPlanner planner = new PlacementPlanner(state, answers);
             Map<String, GroupDeclaration> added = new LinkedHashMap<>();
             Map<String, GroupHostLayout> layouts = new TreeMap<>();
@@ -246,13 +246,13 @@ public final class GroupCreator {
             proposedKey = state.nextKey();
             return added.isEmpty()
                     ? null
-                    : new CatalogueCommand.Create(
-                            new CatalogueCommand.Declare(List.copyOf(added.values()), random.nextLong()),
+                    : new GroupCatalogueCommand.Create(
+                            new GroupCatalogueCommand.Declare(List.copyOf(added.values()), random.nextLong()),
                             layouts,
                             state.nextKey());
         }
 
-        private boolean isFree(Request request, CatalogueState state) {
+        private boolean isFree(Request request, GroupCatalogueState state) {
             boolean free = state.deletions().awaited(request.group.name()).isEmpty();
             if (!free && editor.timing().nanoTime() - request.patienceNanos >= 0) {
                 throw new IllegalArgumentException(NewGroupPreconditions.notFree(request.group.name(), state));

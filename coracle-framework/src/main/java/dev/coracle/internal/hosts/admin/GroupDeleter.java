@@ -3,13 +3,13 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.DeletionReport;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class GroupDeleter {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final GroupLeaderTaskSender leaders;
     private final BooleanSupplier hasEffects;
 
@@ -32,7 +32,7 @@ public final class GroupDeleter {
      *
      * @param hasEffects tells whether any group in this cluster may have pending events, messages or timers
      */
-    GroupDeleter(CatalogueEditor editor, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
+    GroupDeleter(GroupCatalogueUpdater editor, GroupLeaderTaskSender leaders, BooleanSupplier hasEffects) {
         this.editor = editor;
         this.leaders = leaders;
         this.hasEffects = hasEffects;
@@ -134,13 +134,13 @@ public final class GroupDeleter {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers) {
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers) {
             if (GroupNames.isGroup(name) && !GroupNames.setOf(name).equals(name)) {
                 throw new IllegalArgumentException(
                         "name: \"" + name + "\" is a shard, and only its whole set can be deleted");
             }
             silent = answers.silent();
-            CatalogueGroupRecord first = state.first(GroupNames.require("name", name));
+            GroupMetadata first = state.first(GroupNames.require("name", name));
             if (first == null || (id != 0 && first.id() != id)) {
                 return null;
             }
@@ -155,7 +155,7 @@ public final class GroupDeleter {
             }
             id = first.id();
             drain.compareWith(state);
-            return new CatalogueCommand.Delete(name, id, first.created());
+            return new GroupCatalogueCommand.Delete(name, id, first.created());
         }
 
         /**

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * worker.
  */
 record GroupLeaderTaskSender(
-        CatalogueEditor editor, Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes) {
+        GroupCatalogueUpdater editor, Function<GroupMetadata, @Nullable LeaderRequestRouter> routes) {
     private static final int MAX_OPEN = 64;
 
     /**
@@ -33,8 +33,7 @@ record GroupLeaderTaskSender(
      * A task to send to a group's leader, with callbacks for its response and its failure. The callbacks run on the
      * root group's worker thread.
      */
-    record Request<T>(
-            CatalogueGroupRecord group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
+    record Request<T>(GroupMetadata group, LeaderTask<T> task, Consumer<T> onAnswer, Consumer<Failure> onFailure) {}
 
     /**
      * Sends all requests, and runs {@code next} when they have all completed, which is by the deadline at the latest.

@@ -4,12 +4,12 @@ import dev.coracle.DeletionReport;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.effects.leader.EffectAdminTask;
-import dev.coracle.internal.effects.leader.EffectMemoryLimits;
-import dev.coracle.internal.effects.leader.EffectStatusReporter;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.effects.leader.OutboxAndTimerMemoryLimits;
+import dev.coracle.internal.effects.leader.OutboxAndTimerStatusReporter;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.HashMap;
@@ -36,9 +36,9 @@ final class GroupOutboxDrainer {
         }
     }
 
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final GroupLeaderTaskSender leaders;
-    private final List<CatalogueGroupRecord> groups;
+    private final List<GroupMetadata> groups;
 
     /** The deadline of the whole deletion. */
     private final long deadlineNanos;
@@ -66,9 +66,9 @@ final class GroupOutboxDrainer {
     private final Set<Target> working = new HashSet<>();
 
     GroupOutboxDrainer(
-            CatalogueEditor editor,
+            GroupCatalogueUpdater editor,
             GroupLeaderTaskSender leaders,
-            List<CatalogueGroupRecord> groups,
+            List<GroupMetadata> groups,
             long deadlineNanos) {
         this.editor = editor;
         this.leaders = leaders;
@@ -89,7 +89,7 @@ final class GroupOutboxDrainer {
         awaitEffectsAndReturns(
                 nowNanos + waitNanos / 3,
                 pauseNanos,
-                () -> poll(EffectAdminTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
+                () -> poll(OutboxAdminTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
                     if (areLeaving()) {
                         reply.failed(
                                 ReplyCallbacks.failure(
@@ -114,7 +114,7 @@ final class GroupOutboxDrainer {
      */
     private void awaitEffectsAndReturns(long endNanos, long pauseNanos, Runnable next) {
         poll(
-                EffectAdminTask.Action.REFUSE_COMMANDS,
+                OutboxAdminTask.Action.REFUSE_COMMANDS,
                 endNanos,
                 pauseNanos,
                 () -> findReturns(search -> {
@@ -128,9 +128,9 @@ final class GroupOutboxDrainer {
                 }));
     }
 
-    private void findReturns(Consumer<PendingBouncedMessageSearch> next) {
-        PendingBouncedMessageSearch search = new PendingBouncedMessageSearch(leaders, editor.state());
-        List<CatalogueGroupRecord> senders = groups.stream()
+    private void findReturns(Consumer<RejectedMessageFinder> next) {
+        RejectedMessageFinder search = new RejectedMessageFinder(leaders, editor.state());
+        List<GroupMetadata> senders = groups.stream()
                 .filter(group -> {
                     EffectsStatus status = statuses.get(group.name());
                     return status != null && status.active() && !notClosed.contains(group.name());
@@ -139,7 +139,7 @@ final class GroupOutboxDrainer {
         search.run(senders, leaders.partOf(deadlineNanos, 6), () -> next.accept(search));
     }
 
-    private void poll(EffectAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
+    private void poll(OutboxAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
         int watched = notClosed.size();
         // A request sent just before endNanos still needs time for its response, so wait for at least an eighth of the
@@ -161,20 +161,19 @@ final class GroupOutboxDrainer {
         });
     }
 
-    private GroupLeaderTaskSender.Request<EffectsStatus> request(
-            CatalogueGroupRecord group, EffectAdminTask.Action step) {
+    private GroupLeaderTaskSender.Request<EffectsStatus> request(GroupMetadata group, OutboxAdminTask.Action step) {
         String name = group.name();
         long closedMillis = TimeUnit.NANOSECONDS.toMillis(
                 2 * (deadlineNanos - editor.timing().nanoTime()));
-        EffectAdminTask task =
-                EffectAdminTask.of(notClosed.contains(name) ? EffectAdminTask.Action.STATUS : step, "", closedMillis);
+        OutboxAdminTask task =
+                OutboxAdminTask.of(notClosed.contains(name) ? OutboxAdminTask.Action.STATUS : step, "", closedMillis);
         return new GroupLeaderTaskSender.Request<>(
                 group,
                 task,
                 status -> {
                     EffectsStatus before = statuses.put(name, status);
                     if (before != null) {
-                        noteProgress(before, status, task.action() == EffectAdminTask.Action.CLOSE);
+                        noteProgress(before, status, task.action() == OutboxAdminTask.Action.CLOSE);
                     }
                     if (!notClosed.contains(name) || !status.active()) {
                         problems.remove(name);
@@ -212,15 +211,15 @@ final class GroupOutboxDrainer {
                         .anyMatch(backlog -> flows
                                 || (!notClosed.contains(group.getKey())
                                         && working.contains(Target.of(backlog))
-                                        && !EffectStatusReporter.hasFailed(backlog))));
+                                        && !OutboxAndTimerStatusReporter.hasFailed(backlog))));
     }
 
     /**
      * Returns whether the deletion should keep waiting, because a group has pending events, messages or timers that can
      * still be processed without an operator's help.
      */
-    private boolean isWaiting(EffectAdminTask.Action step) {
-        boolean isClosed = step == EffectAdminTask.Action.CLOSE;
+    private boolean isWaiting(OutboxAdminTask.Action step) {
+        boolean isClosed = step == OutboxAdminTask.Action.CLOSE;
         return statuses.values().stream()
                 .anyMatch(status -> (!isClosed
                                 && (!status.overdue().isZero() || (hasReceived(status) && !status.copyHeld())))
@@ -230,7 +229,7 @@ final class GroupOutboxDrainer {
 
     private static boolean hasReceived(EffectsStatus status) {
         return status.usage().stream()
-                .anyMatch(usage -> usage.name().equals(EffectMemoryLimits.RECEIVED) && usage.usedBytes() > 0);
+                .anyMatch(usage -> usage.name().equals(OutboxAndTimerMemoryLimits.RECEIVED) && usage.usedBytes() > 0);
     }
 
     private static boolean canLeave(EffectsStatus.Backlog backlog, EffectsStatus status) {
@@ -249,9 +248,9 @@ final class GroupOutboxDrainer {
      * Records a problem for each group that has been restored or recovered since the deletion began. The pending
      * events, messages and timers of such a group are unknown.
      */
-    void compareWith(CatalogueState state) {
-        for (CatalogueGroupRecord group : groups) {
-            CatalogueGroupRecord now = state.group(group.name());
+    void compareWith(GroupCatalogueState state) {
+        for (GroupMetadata group : groups) {
+            GroupMetadata now = state.group(group.name());
             if (now != null && now.clusterId() != group.clusterId()) {
                 problems.put(group.name(), "it was restored or recovered during the deletion");
             }
@@ -260,7 +259,7 @@ final class GroupOutboxDrainer {
 
     /** Lets the groups accept commands and messages again, after their deletion was refused. */
     void undo(Runnable next) {
-        EffectAdminTask open = EffectAdminTask.of(EffectAdminTask.Action.OPEN, "", 0);
+        OutboxAdminTask open = OutboxAdminTask.of(OutboxAdminTask.Action.OPEN, "", 0);
         leaders.sendAll(
                 groups.stream()
                         .map(group -> new GroupLeaderTaskSender.Request<>(group, open, status -> {}, failure -> {}))

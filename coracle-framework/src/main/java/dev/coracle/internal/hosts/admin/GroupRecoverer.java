@@ -6,17 +6,17 @@ import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
@@ -47,7 +47,7 @@ public final class GroupRecoverer {
     private static final long TERM_MARGIN = 1000;
 
     private final long host;
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final SurvivingReplicaVerifier own;
     private final GroupAddressBook contacts;
     private final Caller caller;
@@ -55,7 +55,7 @@ public final class GroupRecoverer {
 
     GroupRecoverer(
             long host,
-            CatalogueEditor editor,
+            GroupCatalogueUpdater editor,
             SurvivingReplicaVerifier own,
             GroupAddressBook contacts,
             Caller caller,
@@ -74,7 +74,7 @@ public final class GroupRecoverer {
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
         editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
             Request request = new Request(group, dryRun);
-            CatalogueGroupRecord row = state.group(group);
+            GroupMetadata row = state.group(group);
             CompletableFuture<?>[] answers = (row == null ? List.<Long>of() : row.hosts())
                     .stream()
                             .map(each -> request.ask(each, Duration.ofNanos(Math.max(1, leftNanos / 5))))
@@ -121,8 +121,8 @@ public final class GroupRecoverer {
         }
 
         @Nullable
-        CatalogueCommand decide(CatalogueState state, HostPlacementInfoSet answers) {
-            CatalogueGroupRecord row = state.require(group);
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers) {
+            GroupMetadata row = state.require(group);
             if (plan != null && row.clusterId() == clusterId) {
                 return null;
             }
@@ -155,10 +155,10 @@ public final class GroupRecoverer {
             }
             LOG.warn("recovering: {}", plan.plan().text());
             clusterId = ClusterIds.restored(random.nextLong());
-            return new CatalogueCommand.Found(List.of(), List.of(founding(row, survivor)), 0);
+            return new GroupCatalogueCommand.Found(List.of(), List.of(founding(row, survivor)), 0);
         }
 
-        private long survivor(CatalogueGroupRecord row, List<Long> lost, HostPlacementInfoSet answers) {
+        private long survivor(GroupMetadata row, List<Long> lost, HostPlacementInfoSet answers) {
             if (answers.leaderOf(row) != 0) {
                 throw new IllegalArgumentException(
                         "\"" + group + "\" has a leader on " + MemberIds.nameOf(answers.leaderOf(row))
@@ -184,12 +184,12 @@ public final class GroupRecoverer {
          * replica is counted as a voter too.
          */
         private void requireNoMajority(
-                CatalogueGroupRecord row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
+                GroupMetadata row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
             List<Long> voters = best.voters().isEmpty() ? row.staying() : best.voters();
             List<Long> alive = row.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host())
                             && (voters.contains(replica.memberId()) || silent.contains(replica.host())))
-                    .map(CatalogueReplicaRecord::host)
+                    .map(ReplicaMetadata::host)
                     .toList();
             if (alive.size() > voters.size() / 2 && !(silent.isEmpty() && allLackMajority(row, lost))) {
                 throw new IllegalArgumentException("the replicas of \"" + group + "\" on the hosts " + alive
@@ -206,17 +206,17 @@ public final class GroupRecoverer {
          * This can be true even though most replicas are running. During a replica move, the new replicas are not
          * voters yet, so they cannot make up for lost voters.
          */
-        private boolean allLackMajority(CatalogueGroupRecord row, List<Long> lost) {
+        private boolean allLackMajority(GroupMetadata row, List<Long> lost) {
             List<Long> sound = row.replicas().stream()
                     .filter(replica -> !lost.contains(replica.host()))
-                    .map(CatalogueReplicaRecord::memberId)
+                    .map(ReplicaMetadata::memberId)
                     .toList();
             return facts.entrySet().stream()
                     .allMatch(told ->
                             lost.contains(told.getKey()) || told.getValue().lacksMajority(sound));
         }
 
-        private GroupRestorePlan founding(CatalogueGroupRecord row, long survivor) {
+        private GroupRestorePlan founding(GroupMetadata row, long survivor) {
             long term = Math.max(
                     facts.values().stream()
                                     .mapToLong(ReplicaRecoveryInfo::highestTerm)

@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.effects.GapReport;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.Reply;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks for gaps in the messages between groups, which arise when a sender or recipient is restored to an earlier
- * state. It runs a {@link MessageGapSearch} on request. After a restore or a recovery, the root group's leader also
+ * state. It runs a {@link MessageGapFinder} on request. After a restore or a recovery, the root group's leader also
  * searches automatically until no gap is left.
  */
 public final class MessageGapMonitor {
@@ -25,7 +25,7 @@ public final class MessageGapMonitor {
 
     private static final int MAX_PAUSE_ELECTION_TIMEOUTS = 16;
 
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final GroupLeaderTaskSender leaders;
     private final BooleanSupplier hasEffects;
     private final BooleanSupplier leads;
@@ -37,7 +37,7 @@ public final class MessageGapMonitor {
     private final boolean allRestored;
 
     // The following fields are used only on the root group's worker.
-    private @Nullable CatalogueState followed;
+    private @Nullable GroupCatalogueState followed;
     private int searchesLeft;
     private int pause;
 
@@ -48,7 +48,7 @@ public final class MessageGapMonitor {
     private long generation;
 
     MessageGapMonitor(
-            CatalogueEditor editor,
+            GroupCatalogueUpdater editor,
             GroupLeaderTaskSender leaders,
             BooleanSupplier hasEffects,
             BooleanSupplier leads,
@@ -79,17 +79,17 @@ public final class MessageGapMonitor {
      * @param ofAll whether to also check groups that were never restored. A change to the application's code can cause
      *     a gap between such groups too.
      */
-    private MessageGapSearch search(CatalogueState state, boolean ofAll) {
+    private MessageGapFinder search(GroupCatalogueState state, boolean ofAll) {
         boolean sends = hasEffects.getAsBoolean();
-        return new MessageGapSearch(leaders, state, row -> sends && (ofAll || allRestored || row.isRestored()));
+        return new MessageGapFinder(leaders, state, row -> sends && (ofAll || allRestored || row.isRestored()));
     }
 
     /**
      * Schedules searches for message gaps if a group has just been restored. Called on the root group's worker with
      * each catalogue state.
      */
-    public void onState(CatalogueState state) {
-        CatalogueState before = Objects.requireNonNullElse(followed, CatalogueState.EMPTY);
+    public void onState(GroupCatalogueState state) {
+        GroupCatalogueState before = Objects.requireNonNullElse(followed, GroupCatalogueState.EMPTY);
         if ((followed == null && allRestored)
                 || state.groups().changedSince(before.groups()).stream()
                         .anyMatch(name -> isNewlyRestored(before.group(name), state.group(name)))) {
@@ -100,7 +100,7 @@ public final class MessageGapMonitor {
         followed = state;
     }
 
-    private static boolean isNewlyRestored(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row) {
+    private static boolean isNewlyRestored(@Nullable GroupMetadata old, @Nullable GroupMetadata row) {
         return row != null && row.isRestored() && (old == null || old.clusterId() != row.clusterId());
     }
 

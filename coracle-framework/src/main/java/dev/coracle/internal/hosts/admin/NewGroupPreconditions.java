@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
@@ -29,7 +29,7 @@ final class NewGroupPreconditions {
      * records or that a host declares. The check of the declarations is needed because a host stops if an existing
      * group contradicts the host's own declaration.
      */
-    static void requireAgreement(GroupDeclaration wanted, CatalogueState state, HostPlacementInfoSet answers) {
+    static void requireAgreement(GroupDeclaration wanted, GroupCatalogueState state, HostPlacementInfoSet answers) {
         String conflict = state.conflict(wanted);
         if (conflict != null) {
             throw new IllegalArgumentException("\"" + wanted.name()
@@ -43,14 +43,14 @@ final class NewGroupPreconditions {
         });
     }
 
-    static void requireRoom(CatalogueState state, long added) {
+    static void requireRoom(GroupCatalogueState state, long added) {
         String refusal = state.lackOfRoom(added);
         if (refusal != null) {
             throw new IllegalArgumentException(refusal);
         }
     }
 
-    static String notFree(String name, CatalogueState state) {
+    static String notFree(String name, GroupCatalogueState state) {
         return "a deleted group of the name \"" + name + "\" may still run on the hosts "
                 + state.deletions().awaited(name) + "; start them, remove them as lost, or use another name";
     }

@@ -3,11 +3,11 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaRepair {
     private final long host;
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final ReplicaSet replicas;
 
-    ReplicaRepair(long host, CatalogueEditor editor, ReplicaSet replicas) {
+    ReplicaRepair(long host, GroupCatalogueUpdater editor, ReplicaSet replicas) {
         this.host = host;
         this.editor = editor;
         this.replicas = replicas;
@@ -42,8 +42,8 @@ public final class ReplicaRepair {
         Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
         editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
-            CatalogueGroupRecord row = state.group(group);
-            CatalogueReplicaRecord replica = row == null ? null : row.replicaOn(host);
+            GroupMetadata row = state.group(group);
+            ReplicaMetadata replica = row == null ? null : row.replicaOn(host);
             LeaderRequestRouter route = row == null ? null : replicas.routeTo(row);
             ReplicaSlot slot = replicas.slot(group);
             if (row == null || replica == null || route == null || slot == null) {
@@ -70,7 +70,7 @@ public final class ReplicaRepair {
         }));
     }
 
-    private static @Nullable String refusal(ReplicaSlot slot, CatalogueGroupRecord row) {
+    private static @Nullable String refusal(ReplicaSlot slot, GroupMetadata row) {
         if (slot.status().whyStopped() == null && !slot.status().withholdsEffects()) {
             return "has not stopped. To replace one that runs, move it, or close it first";
         } else if (slot.lacksType()) {
@@ -81,9 +81,8 @@ public final class ReplicaRepair {
         return null;
     }
 
-    private void awaitForgotten(
-            String group, CatalogueReplicaRecord replica, long deadlineNanos, Reply<VoidResult> reply) {
-        CatalogueGroupRecord row = editor.state().group(group);
+    private void awaitForgotten(String group, ReplicaMetadata replica, long deadlineNanos, Reply<VoidResult> reply) {
+        GroupMetadata row = editor.state().group(group);
         if (row == null || row.replicas().stream().noneMatch(each -> each.key() == replica.key())) {
             reply.done(VoidResult.DONE);
         } else if (deadlineNanos - editor.timing().nanoTime() > 0) {

@@ -3,18 +3,18 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueCommand.Found;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Found;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.Reply;
 import java.util.HashMap;
 import java.util.List;
@@ -32,11 +32,11 @@ import org.jspecify.annotations.Nullable;
  * written.
  */
 public final class RestorePlanner {
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final GroupTypeRegistry types;
     private final RandomGenerator random;
 
-    RestorePlanner(CatalogueEditor editor, GroupTypeRegistry types, RandomGenerator random) {
+    RestorePlanner(GroupCatalogueUpdater editor, GroupTypeRegistry types, RandomGenerator random) {
         this.editor = editor;
         this.types = types;
         this.random = random;
@@ -54,13 +54,13 @@ public final class RestorePlanner {
                 deadlineNanos,
                 (state, answers) -> {
                     plan.set(plan(request, state, answers));
-                    return new CatalogueCommand.Reserve(
+                    return new GroupCatalogueCommand.Reserve(
                             state.nextKey(), request.groups().size());
                 },
                 ReplyCallbacks.onDone(reply, state -> reply.done(Objects.requireNonNull(plan.get()))));
     }
 
-    private Found plan(RestoreStep.Request request, CatalogueState state, HostPlacementInfoSet answers) {
+    private Found plan(RestoreStep.Request request, GroupCatalogueState state, HostPlacementInfoSet answers) {
         List<GroupDeclaration> declarations = request.declarations().stream()
                 .map(wanted -> new GroupDeclaration(
                         wanted.name(),
@@ -69,7 +69,7 @@ public final class RestorePlanner {
                         0))
                 .toList();
         Set<String> groups = Set.copyOf(request.groups());
-        List<CatalogueGroupRecord> replaced = request.groups().stream()
+        List<GroupMetadata> replaced = request.groups().stream()
                 .flatMap(group -> Stream.ofNullable(state.group(group)))
                 .toList();
         if (!replaced.isEmpty() && !request.replaces()) {
@@ -84,7 +84,7 @@ public final class RestorePlanner {
             int replicas = types.replicas().getOrDefault(declared.traits().type(), 0);
             for (String group :
                     declared.groupNames().stream().filter(groups::contains).toList()) {
-                CatalogueGroupRecord old = state.group(group);
+                GroupMetadata old = state.group(group);
                 long host = planner.placeNow(group, declared.traits().type(), replicas)
                         .assignment()
                         .leader();
@@ -114,7 +114,7 @@ public final class RestorePlanner {
     }
 
     private static void requirePossible(
-            GroupDeclaration declared, Set<String> groups, CatalogueState state, HostPlacementInfoSet answers) {
+            GroupDeclaration declared, Set<String> groups, GroupCatalogueState state, HostPlacementInfoSet answers) {
         NewGroupPreconditions.requireAgreement(declared, state, answers);
         if (!state.deletions().awaited(declared.name()).isEmpty()) {
             throw new IllegalArgumentException(NewGroupPreconditions.notFree(declared.name(), state));
@@ -132,7 +132,7 @@ public final class RestorePlanner {
      * Checks that a group's unreachable replicas are too few to form a majority. Unreachable replicas do not learn that
      * a restore has replaced the group. If they formed a majority, they could keep the old group running.
      */
-    private static void requireReachable(CatalogueGroupRecord row, HostPlacementInfoSet answers) {
+    private static void requireReachable(GroupMetadata row, HostPlacementInfoSet answers) {
         List<Long> silent =
                 row.hosts().stream().filter(answers.silent()::contains).toList();
         if (silent.size() > Math.max(0, row.staying().size() - 1) / 2) {
@@ -152,7 +152,7 @@ public final class RestorePlanner {
                         return null;
                     }
                     for (GroupRestorePlan founding : plan.foundings()) {
-                        CatalogueGroupRecord row = state.group(founding.group());
+                        GroupMetadata row = state.group(founding.group());
                         if (!founding.fits(row) || !state.hosts().contains(founding.host())) {
                             throw new IllegalArgumentException("\"" + founding.group()
                                     + "\" or its host has changed during the restore; repeat it");
@@ -167,7 +167,7 @@ public final class RestorePlanner {
                 ReplyCallbacks.withoutResult(reply));
     }
 
-    private static boolean isDone(GroupRestorePlan founding, @Nullable CatalogueGroupRecord row) {
+    private static boolean isDone(GroupRestorePlan founding, @Nullable GroupMetadata row) {
         return row != null && row.clusterId() == founding.clusterId();
     }
 }

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
-import dev.coracle.internal.backup.BackupDigestRangeFinder;
+import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.MemberIds;
@@ -11,11 +11,11 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.Reply;
 import dev.coracle.node.SnapshotStore;
@@ -49,7 +49,7 @@ public final class RestoredLogReceiver {
     /** A restored log that is being written, or is waiting to be listed in the catalogue. */
     private static final class Stage {
         final LogStore log;
-        final BackupDigestRangeFinder agreed = new BackupDigestRangeFinder();
+        final ChecksummedLogRangeFinder agreed = new ChecksummedLogRangeFinder();
         long renewedNanos;
         int pieces;
         SnapshotStore.@Nullable Sink sink;
@@ -68,7 +68,7 @@ public final class RestoredLogReceiver {
     }
 
     private final long host;
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final ReplicaSet replicas;
     private final SharedReplicaFiles files;
     private final World.Worker worker;
@@ -83,7 +83,11 @@ public final class RestoredLogReceiver {
     private final Set<Long> used = new HashSet<>();
 
     RestoredLogReceiver(
-            long host, CatalogueEditor editor, ReplicaSet replicas, SharedReplicaFiles files, World.Worker worker) {
+            long host,
+            GroupCatalogueUpdater editor,
+            ReplicaSet replicas,
+            SharedReplicaFiles files,
+            World.Worker worker) {
         this.host = host;
         this.editor = editor;
         this.replicas = replicas;
@@ -214,7 +218,7 @@ public final class RestoredLogReceiver {
 
     private void await(String group, long clusterId, Reply<VoidResult> reply) {
         editor.catchUp(editor.timing().requestDeadlineNanos(), ReplyCallbacks.onDone(reply, state -> {
-            CatalogueGroupRecord row = state.group(group);
+            GroupMetadata row = state.group(group);
             ReplicaSlot slot = replicas.slot(group);
             if (row == null || slot == null || row.clusterId() != clusterId) {
                 reply.failed(ReplyCallbacks.refused("it has been deleted or replaced again"));

@@ -2,13 +2,13 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.raft.EntryId;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +41,7 @@ public final class SurvivingReplicaVerifier {
     private record Reading(Subject subject, CompletableFuture<Optional<String>> damage) {}
 
     private final long host;
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final ReplicaSet replicas;
     private final SharedReplicaFiles files;
     private final World.Worker diskWorker;
@@ -50,7 +50,11 @@ public final class SurvivingReplicaVerifier {
     private final Map<String, Reading> checks = new ConcurrentHashMap<>();
 
     SurvivingReplicaVerifier(
-            long host, CatalogueEditor editor, ReplicaSet replicas, SharedReplicaFiles files, World.Worker diskWorker) {
+            long host,
+            GroupCatalogueUpdater editor,
+            ReplicaSet replicas,
+            SharedReplicaFiles files,
+            World.Worker diskWorker) {
         this.host = host;
         this.editor = editor;
         this.replicas = replicas;
@@ -65,8 +69,8 @@ public final class SurvivingReplicaVerifier {
     public CompletableFuture<ReplicaRecoveryInfo> factsOf(String group, long waitNanos) {
         ReplicaSlot slot = replicas.slot(group);
         ReplicaRecoveryInfo facts = slot == null ? ReplicaRecoveryInfo.NONE : slot.facts();
-        CatalogueGroupRecord row = slot == null ? null : slot.row();
-        CatalogueReplicaRecord replica = row == null ? null : row.replicaOn(host);
+        GroupMetadata row = slot == null ? null : slot.row();
+        ReplicaMetadata replica = row == null ? null : row.replicaOn(host);
         if (slot == null || replica == null || facts.mayBeDamaged()) {
             return CompletableFuture.completedFuture(facts);
         }

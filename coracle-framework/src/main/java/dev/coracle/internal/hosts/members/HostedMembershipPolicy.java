@@ -2,13 +2,13 @@ package dev.coracle.internal.hosts.members;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.request.LeaderMembershipPolicy;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * the catalogue of groups. The members' addresses come from the hosts' root group.
  */
 public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, long clusterId)
-        implements LeaderMembershipPolicy {
+        implements MembershipChangePolicy {
     private static final String NO_JOINERS =
             "the members of a hosted group follow its hosts; let a host join their cluster instead";
 
@@ -38,7 +38,7 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      */
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
-        CatalogueGroupRecord row = catalogue.state().group(group);
+        GroupMetadata row = catalogue.state().group(group);
         return row != null
                         && row.clusterId() == clusterId
                         && row.staying().contains(id)
@@ -54,11 +54,8 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      * Returns whether a group's catalogue row lists all of the group's current voters. A row that does not is out of
      * date, so a replica that it lists may already have been replaced.
      */
-    private static boolean listsAll(CatalogueGroupRecord row, List<Long> voters) {
-        return row.replicas().stream()
-                .map(CatalogueReplicaRecord::memberId)
-                .toList()
-                .containsAll(voters);
+    private static boolean listsAll(GroupMetadata row, List<Long> voters) {
+        return row.replicas().stream().map(ReplicaMetadata::memberId).toList().containsAll(voters);
     }
 
     /**
@@ -71,19 +68,19 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
      */
     @Override
     public long yieldingVoter(LeaderTaskContext local, ConfState current) {
-        CatalogueState state = catalogue.state();
-        CatalogueGroupRecord row = state.group(group);
+        GroupCatalogueState state = catalogue.state();
+        GroupMetadata row = state.group(group);
         ReplicaAssignment assignment = row == null ? null : row.assignment();
         if (row == null || assignment == null || current.voters().size() < Math.max(3, assignment.minVoters())) {
             return 0;
         }
         return row.replicas().stream()
                 .filter(replica -> replica.leaving() && current.voters().contains(replica.memberId()))
-                .max(Comparator.<CatalogueReplicaRecord, Boolean>comparing(
+                .max(Comparator.<ReplicaMetadata, Boolean>comparing(
                                 replica -> !state.hosts().contains(replica.host()))
                         .thenComparing(replica -> local.contacts().addressOf(replica.memberId()) == null)
                         .thenComparingLong(replica -> local.contacts().silentNanos(replica.memberId())))
-                .map(CatalogueReplicaRecord::memberId)
+                .map(ReplicaMetadata::memberId)
                 .orElse(0L);
     }
 

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
@@ -37,10 +37,10 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     private final MembershipPlanExecutor changer;
     private final PreferredLeaderTakeover claim;
 
-    private volatile CatalogueGroupRecord row;
+    private volatile GroupMetadata row;
 
     public HostedMembershipProtocol(
-            CatalogueGroupRecord row,
+            GroupMetadata row,
             RaftNodeHolder node,
             ReplicatedState<?, ?> replica,
             Supplier<@Nullable LeaderTaskContext> context,
@@ -60,7 +60,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         claim = new PreferredLeaderTakeover(route, worker, timing);
     }
 
-    public CatalogueGroupRecord row() {
+    public GroupMetadata row() {
         return row;
     }
 
@@ -103,7 +103,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
     public List<String> warnings() {
         // If this replica is being moved to this host, it is expected to be a learner for a while. Warn about that only
         // when its promotion is overdue.
-        boolean isExpected = row.target() == CatalogueReplicaRecord.hostOf(node.id()) && !promotion.isOverdue();
+        boolean isExpected = row.target() == ReplicaMetadata.hostOf(node.id()) && !promotion.isOverdue();
         List<String> waiting = row.staying().contains(node.id()) && !isExpected ? promotion.warnings() : List.of();
         return Stream.concat(waiting.stream(), changer.warnings().stream()).toList();
     }
@@ -123,7 +123,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
      * Receives the group's current record in the catalogue. If the record has changed, schedules a check of whether the
      * group's members still match it. Called on the root group's worker thread for each new catalogue state.
      */
-    public void onRow(CatalogueGroupRecord current) {
+    public void onRow(GroupMetadata current) {
         if (!current.equals(row)) {
             row = current;
             worker.execute(this::check);
@@ -135,7 +135,7 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
         if (local == null || node.hasStopped()) {
             return;
         }
-        CatalogueGroupRecord current = row;
+        GroupMetadata current = row;
         if (current.staying().contains(node.id())) {
             promotion.membershipChanged(replica.membership().configuration());
         }

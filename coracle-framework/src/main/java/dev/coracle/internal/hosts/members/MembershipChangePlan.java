@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.raft.ConfState;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ import java.util.List;
  *     removed
  */
 record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long> removedKeys, boolean hasArrived) {
-    static MembershipChangePlan of(CatalogueGroupRecord row, Membership members, long leader) {
+    static MembershipChangePlan of(GroupMetadata row, Membership members, long leader) {
         ConfState configuration = members.configuration();
         if (configuration.isJoint()) {
             // A replica move is in progress: the new replica is becoming a voter, and the old one a learner. Do
@@ -36,7 +36,7 @@ record MembershipChangePlan(List<Long> additions, List<Long> removals, List<Long
         boolean allVote = configuration.voters().containsAll(row.staying());
         ReplicaAssignment assignment = row.assignment();
         boolean successorsVote = allVote && (assignment == null || row.staying().size() >= assignment.minVoters());
-        for (CatalogueReplicaRecord replica : row.replicas()) {
+        for (ReplicaMetadata replica : row.replicas()) {
             long id = replica.memberId();
             if (members.table().removed().contains(id)) {
                 removedKeys.add(replica.key());

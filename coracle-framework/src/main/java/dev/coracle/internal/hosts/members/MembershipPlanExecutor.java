@@ -4,8 +4,8 @@ import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.membership.MembershipChangeRunner;
 import dev.coracle.internal.membership.RoleChangeTask;
 import dev.coracle.internal.request.LeaderTaskContext;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * the replica's worker.
  */
 final class MembershipPlanExecutor {
-    private final Supplier<CatalogueGroupRecord> row;
+    private final Supplier<GroupMetadata> row;
     private final ReplicaChangeReporter reports;
     private final World.Worker worker;
     private final MemberTiming timing;
@@ -55,10 +55,7 @@ final class MembershipPlanExecutor {
     private volatile @Nullable String failure;
 
     MembershipPlanExecutor(
-            Supplier<CatalogueGroupRecord> row,
-            ReplicaChangeReporter reports,
-            World.Worker worker,
-            MemberTiming timing) {
+            Supplier<GroupMetadata> row, ReplicaChangeReporter reports, World.Worker worker, MemberTiming timing) {
         this.row = row;
         this.reports = reports;
         this.worker = worker;
@@ -83,7 +80,7 @@ final class MembershipPlanExecutor {
             return;
         }
         if (leading) {
-            CatalogueGroupRecord current = row.get();
+            GroupMetadata current = row.get();
             MembershipChangePlan plan = MembershipChangePlan.of(
                     current, local.replica().membership(), local.node().id());
             reports.add(current, plan);
@@ -107,7 +104,7 @@ final class MembershipPlanExecutor {
      */
     private void change(
             LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
-        CatalogueGroupRecord current = row.get();
+        GroupMetadata current = row.get();
         MembershipChangePlan plan =
                 MembershipChangePlan.of(current, members, local.node().id());
         if (!plan.additions().isEmpty()) {
@@ -140,7 +137,7 @@ final class MembershipPlanExecutor {
      */
     private void afterProof(
             LeaderTaskContext local,
-            @Nullable CatalogueReplicaRecord target,
+            @Nullable ReplicaMetadata target,
             long deadlineNanos,
             Reply<VoidResult> reply,
             Runnable next) {

@@ -2,11 +2,11 @@ package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
-import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Settle;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
@@ -49,7 +49,7 @@ public final class ReplicaChangeReporter {
      * removals of replicas, and the move of a replica to another host. Retries until the report is committed.
      * Thread-safe.
      */
-    void add(CatalogueGroupRecord row, MembershipChangePlan plan) {
+    void add(GroupMetadata row, MembershipChangePlan plan) {
         if (plan.removedKeys().isEmpty() && !plan.hasArrived()) {
             return;
         }
@@ -86,7 +86,7 @@ public final class ReplicaChangeReporter {
     private void sendNext() {
         sending = !keys.isEmpty() || !reports.isEmpty() || !drops.isEmpty();
         if (!keys.isEmpty()) {
-            send(keys, CatalogueCommand.Forget::new);
+            send(keys, GroupCatalogueCommand.Forget::new);
         } else if (!reports.isEmpty()) {
             send(reports, Settle::new);
         } else if (!drops.isEmpty()) {
@@ -94,9 +94,9 @@ public final class ReplicaChangeReporter {
         }
     }
 
-    private <T> void send(Set<T> pending, Function<List<T>, CatalogueCommand> command) {
+    private <T> void send(Set<T> pending, Function<List<T>, GroupCatalogueCommand> command) {
         List<T> sent = List.copyOf(pending);
-        byte[] data = NativeLogFormat.INSTANCE.wrap(CatalogueCommand.CODEC.encode(command.apply(sent)));
+        byte[] data = NativeLogFormat.INSTANCE.wrap(GroupCatalogueCommand.CODEC.encode(command.apply(sent)));
         Reply<String> reply = ReplyCallbacks.of(
                 result -> worker.execute(() -> {
                     sent.forEach(pending::remove);

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -25,7 +25,7 @@ final class FailedReplicaMoveIndex {
     }
 
     /** Returns a group's failed moves, oldest first. */
-    List<FailedReplicaMove> of(CatalogueGroupRecord row) {
+    List<FailedReplicaMove> of(GroupMetadata row) {
         return byGroup.getOrDefault(row.id(), List.of());
     }
 
@@ -33,7 +33,7 @@ final class FailedReplicaMoveIndex {
      * Returns a number that tells how recently a move of the group to the host has failed. The number is higher for a
      * more recent failure, and is 0 if no such move has failed.
      */
-    int rank(CatalogueGroupRecord row, long host) {
+    int rank(GroupMetadata row, long host) {
         return of(row).stream().map(FailedReplicaMove::host).toList().lastIndexOf(host) + 1;
     }
 
@@ -43,7 +43,7 @@ final class FailedReplicaMoveIndex {
 
     /** Returns the recent failure that currently prevents moving a group to a host, or null if there is none. */
     @Nullable
-    FailedReplicaMove barring(CatalogueGroupRecord row, long host) {
+    FailedReplicaMove barring(GroupMetadata row, long host) {
         List<FailedReplicaMove> recent = recentByHost.getOrDefault(host, List.of());
         for (FailedReplicaMove failure : recent) {
             if (failure.group() == row.id()) {

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
 import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
 import dev.coracle.wal.WalOptions;
@@ -26,9 +26,9 @@ public final class HostFreeCapacityCalculator {
     private final Map<Long, Long> reservedDiskBytes = new HashMap<>();
     private final Map<Long, GroupSize> sizes = new HashMap<>();
 
-    HostFreeCapacityCalculator(CatalogueState state, HostPlacementInfoSet survey) {
+    HostFreeCapacityCalculator(GroupCatalogueState state, HostPlacementInfoSet survey) {
         this.survey = survey;
-        for (CatalogueGroupRecord row : state.groups().values()) {
+        for (GroupMetadata row : state.groups().values()) {
             for (long host : row.hosts()) {
                 if (host == row.target()) {
                     reserve(row, host);
@@ -39,28 +39,28 @@ public final class HostFreeCapacityCalculator {
         }
     }
 
-    void reserve(CatalogueGroupRecord row, long host) {
+    void reserve(GroupMetadata row, long host) {
         GroupSize needed = needed(row, host);
         reservedHeapBytes.merge(host, needed.heapBytes(), Long::sum);
         reservedDiskBytes.merge(host, needed.bytes(), Long::sum);
     }
 
-    boolean fits(CatalogueGroupRecord row, long host) {
+    boolean fits(GroupMetadata row, long host) {
         return fitsHeap(row, host) && fitsDisk(row, host);
     }
 
-    boolean fitsHeap(CatalogueGroupRecord row, long host) {
+    boolean fitsHeap(GroupMetadata row, long host) {
         return survey.figuresOf(host).room().heapBytes() == 0
                 || needed(row, host).heapBytes() <= heapLeft(host);
     }
 
-    private boolean fitsDisk(CatalogueGroupRecord row, long host) {
+    private boolean fitsDisk(GroupMetadata row, long host) {
         return survey.figuresOf(host).room().freeDiskBytes() < 0
                 || needed(row, host).bytes() <= diskLeft(host);
     }
 
     /** Explains why a replica does not fit on a host, with the figures. */
-    String shortage(CatalogueGroupRecord row, long host) {
+    String shortage(GroupMetadata row, long host) {
         HostRoom room = survey.figuresOf(host).room();
         GroupSize needed = needed(row, host);
         boolean ofDisk = !fitsDisk(row, host);
@@ -99,7 +99,7 @@ public final class HostFreeCapacityCalculator {
      * Returns how much more disk space and heap a group's replica will need on a host. This is the replica's full size
      * minus the part that the host has already reported as used.
      */
-    private GroupSize needed(CatalogueGroupRecord row, long host) {
+    private GroupSize needed(GroupMetadata row, long host) {
         GroupSize whole = sizes.computeIfAbsent(row.id(), id -> survey.sizeOf(row));
         GroupSize loaded = survey.figuresOf(host).sizes().getOrDefault(row.id(), new GroupSize(0, 0));
         HostResourceReport.Arrival arrival = survey.figuresOf(host).arrivals().get(row.id());

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.ReplicaCountsByHost;
 import java.util.Collection;
 import java.util.Comparator;
@@ -17,7 +17,7 @@ final class HostLoadRanking {
     private final Map<Long, Integer> leaders;
     private final Map<Long, Integer> leaving;
 
-    HostLoadRanking(CatalogueState state, HostPlacementInfoSet survey) {
+    HostLoadRanking(GroupCatalogueState state, HostPlacementInfoSet survey) {
         this.survey = survey;
         leaderZone = survey.agreedLeaderZone(state.hosts()).orElse("");
         ReplicaCountsByHost census = state.groups().census();
@@ -30,7 +30,7 @@ final class HostLoadRanking {
 
     /** Returns whether a host has the maximum number of replicas, including those that are leaving. */
     boolean isFull(long host) {
-        return replicas(host) + leaving.getOrDefault(host, 0) >= CatalogueState.MAX_REPLICAS;
+        return replicas(host) + leaving.getOrDefault(host, 0) >= GroupCatalogueState.MAX_REPLICAS;
     }
 
     /** Adds a group's replicas and leader to the counts, or subtracts them if {@code count} is -1. */

@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
 import dev.coracle.node.text.Phrase;
@@ -34,7 +34,7 @@ public record HostPlacementInfoSet(
     }
 
     /** Returns the largest size that any host reports for a replica of the group, or empty if none does. */
-    Optional<GroupSize> reportedSize(CatalogueGroupRecord row) {
+    Optional<GroupSize> reportedSize(GroupMetadata row) {
         return row.replicas().stream()
                 .flatMap(replica ->
                         Stream.ofNullable(figuresOf(replica.host()).sizes().get(row.id())))
@@ -43,7 +43,7 @@ public record HostPlacementInfoSet(
     }
 
     /** Returns a group's size. An unknown size counts as zero, so that replicas can be moved off older hosts. */
-    public GroupSize sizeOf(CatalogueGroupRecord row) {
+    public GroupSize sizeOf(GroupMetadata row) {
         return reportedSize(row).orElse(new GroupSize(0, 0));
     }
 
@@ -51,7 +51,7 @@ public record HostPlacementInfoSet(
      * Returns the progress of the replica that is being moved to a new host. Returns null if the group has no move in
      * progress, if the new replica is already a voter, or if its host has not reported.
      */
-    public HostResourceReport.@Nullable Arrival arrivalOf(CatalogueGroupRecord row) {
+    public HostResourceReport.@Nullable Arrival arrivalOf(GroupMetadata row) {
         return figuresOf(row.target()).arrivals().get(row.id());
     }
 
@@ -66,7 +66,7 @@ public record HostPlacementInfoSet(
      * Returns why the target host of a group's replica move cannot take the replica, or null if it can or no move is in
      * progress.
      */
-    public @Nullable String troubleOfMove(CatalogueGroupRecord row) {
+    public @Nullable String troubleOfMove(GroupMetadata row) {
         if (row.target() == 0) {
             return null;
         }
@@ -83,7 +83,7 @@ public record HostPlacementInfoSet(
      * Returns the number of a group's replicas that count as full copies of its data. This excludes replicas on lost
      * hosts, and the target replica of a move that is in progress or was undone.
      */
-    int copies(CatalogueGroupRecord row, List<Long> voters) {
+    int copies(GroupMetadata row, List<Long> voters) {
         return (int) row.replicas().stream()
                 .filter(replica -> replica.host() != row.target() && !isLost(replica.host(), voters))
                 .filter(replica -> !(replica.leaving() && row.target() == 0 && voters.contains(replica.host())))
@@ -99,7 +99,7 @@ public record HostPlacementInfoSet(
      * Returns whether a group has fewer complete replicas than it should, or still lists a replica on a host that is
      * lost.
      */
-    public boolean missesCopy(CatalogueGroupRecord row, List<Long> voters) {
+    public boolean missesCopy(GroupMetadata row, List<Long> voters) {
         ReplicaAssignment assignment = row.assignment();
         return assignment != null
                 && (copies(row, voters) < assignment.replicas()
@@ -130,7 +130,7 @@ public record HostPlacementInfoSet(
     }
 
     /** Returns the ID of the host that reports leading the group, or 0 if none does. */
-    public long leaderOf(CatalogueGroupRecord row) {
+    public long leaderOf(GroupMetadata row) {
         for (var replica : row.replicas()) {
             HostPlacementInfo profile = profiles.get(replica.host());
             if (profile != null && profile.leading().contains(row.id())) {
@@ -141,7 +141,7 @@ public record HostPlacementInfoSet(
     }
 
     /** Returns whether a host has responded and its replica of the group has not stopped. */
-    public boolean runs(long host, CatalogueGroupRecord row) {
+    public boolean runs(long host, GroupMetadata row) {
         HostPlacementInfo profile = profiles.get(host);
         return profile != null && !profile.stopped().contains(row.id());
     }
@@ -182,7 +182,7 @@ public record HostPlacementInfoSet(
     Optional<Integer> agreedReplicas(List<Long> hosts, String type) {
         return profiles.keySet().containsAll(hosts)
                 ? agreed(hosts, profile -> profile.types().get(type))
-                        .filter(count -> count >= 1 && count <= CatalogueState.MAX_HOSTS)
+                        .filter(count -> count >= 1 && count <= GroupCatalogueState.MAX_HOSTS)
                 : Optional.empty();
     }
 

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
 import java.util.List;
 import java.util.Map;
 

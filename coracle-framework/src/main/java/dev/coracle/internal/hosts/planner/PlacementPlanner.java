@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupHostLayout;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,7 +44,7 @@ public final class PlacementPlanner {
     /** The maximum number of replicas that a host receives concurrently. */
     private static final int MOVES_PER_HOST = 2;
 
-    private final CatalogueState state;
+    private final GroupCatalogueState state;
     private final HostPlacementInfoSet survey;
     private final FailedReplicaMoveIndex failures;
     private final HostLoadRanking loads;
@@ -63,9 +63,9 @@ public final class PlacementPlanner {
      * The groups that may be moved to improve the balance, by group type. These are the groups that have all their
      * replicas, and have no move in progress or planned. The groups that have been moved most often come last.
      */
-    private final Map<String, List<CatalogueGroupRecord>> movable = new TreeMap<>();
+    private final Map<String, List<GroupMetadata>> movable = new TreeMap<>();
 
-    public PlacementPlanner(CatalogueState state, HostPlacementInfoSet survey) {
+    public PlacementPlanner(GroupCatalogueState state, HostPlacementInfoSet survey) {
         this.state = state;
         this.survey = survey;
         failures = new FailedReplicaMoveIndex(survey);
@@ -85,7 +85,7 @@ public final class PlacementPlanner {
         }
         String refusal = survey.refusal(host, type);
         if (refusal == null && loads.isFull(host)) {
-            return MemberIds.nameOf(host) + " has no room: it runs " + CatalogueState.MAX_REPLICAS + " replicas";
+            return MemberIds.nameOf(host) + " has no room: it runs " + GroupCatalogueState.MAX_REPLICAS + " replicas";
         }
         return refusal;
     }
@@ -101,7 +101,7 @@ public final class PlacementPlanner {
      * Returns why a host cannot take a replica of a group, or null if it can. Unlike {@link #refusal}, also checks the
      * group's size.
      */
-    private @Nullable String refusalOf(CatalogueGroupRecord row, long host) {
+    private @Nullable String refusalOf(GroupMetadata row, long host) {
         String refusal = refusal(host, row.traits().type());
         lacksHeap |= !rooms().fitsHeap(row, host);
         return refusal != null || rooms().fits(row, host) ? refusal : rooms().shortage(row, host);
@@ -112,7 +112,7 @@ public final class PlacementPlanner {
      * {@link #refusalOf}, a recently failed move to that host prevents the move. Moves that an operator requests skip
      * this extra check.
      */
-    private @Nullable String hindrance(CatalogueGroupRecord row, long host) {
+    private @Nullable String hindrance(GroupMetadata row, long host) {
         FailedReplicaMove failure = failures.barring(row, host);
         return failure == null ? refusalOf(row, host) : failure.describe();
     }
@@ -173,7 +173,7 @@ public final class PlacementPlanner {
                 || (replicas == 0 && state.hosts().stream().anyMatch(loads::isFull))) {
             throw tooFewHosts(group, type);
         }
-        int count = replicas == 0 ? Math.min(wanted, CatalogueState.MAX_HOSTS) : replicas;
+        int count = replicas == 0 ? Math.min(wanted, GroupCatalogueState.MAX_HOSTS) : replicas;
         return Objects.requireNonNull(place(List.of(group), type, count, needed).get(group));
     }
 
@@ -212,7 +212,7 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException with the reason if the move is not possible
      */
-    public Rearrange.Step move(CatalogueGroupRecord row, long from, long to) {
+    public Rearrange.Step move(GroupMetadata row, long from, long to) {
         ReplicaAssignment assignment = row.assignment();
         List<Long> hosts = row.hosts(false);
         String refusal;
@@ -242,7 +242,7 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException if the group has no move to undo
      */
-    public Rearrange.Step cancel(CatalogueGroupRecord row) {
+    public Rearrange.Step cancel(GroupMetadata row) {
         if (row.target() != 0) {
             undo(row);
         }
@@ -261,7 +261,7 @@ public final class PlacementPlanner {
      * @throws IllegalArgumentException if a replica fits on no other host
      */
     public void requireRoomFor(List<Long> drained) {
-        for (CatalogueGroupRecord row : byUrgency()) {
+        for (GroupMetadata row : byUrgency()) {
             List<Long> hosts = new ArrayList<>(keepers(row));
             while (row.assignment() != null && hosts.size() < replicasOf(row)) {
                 Optional<Long> target = bestTarget(row, hosts, replicasOf(row), host -> refusalOf(row, host) == null);
@@ -286,14 +286,12 @@ public final class PlacementPlanner {
      * Returns all groups, with those that need another replica first. Among those, groups with fewer replicas come
      * first, then groups with fewer failed moves, and then larger groups.
      */
-    private List<CatalogueGroupRecord> byUrgency() {
-        Map<Boolean, List<CatalogueGroupRecord>> needy = state.groups().values().stream()
-                .sorted(Comparator.comparingInt(CatalogueGroupRecord::additions)
-                        .thenComparingLong(CatalogueGroupRecord::id))
+    private List<GroupMetadata> byUrgency() {
+        Map<Boolean, List<GroupMetadata>> needy = state.groups().values().stream()
+                .sorted(Comparator.comparingInt(GroupMetadata::additions).thenComparingLong(GroupMetadata::id))
                 .collect(Collectors.partitioningBy(
                         row -> row.assignment() != null && keepers(row).size() < replicasOf(row)));
-        Comparator<CatalogueGroupRecord> order = Comparator.<CatalogueGroupRecord, Boolean>comparing(
-                        row -> !missesCopy(row))
+        Comparator<GroupMetadata> order = Comparator.<GroupMetadata, Boolean>comparing(row -> !missesCopy(row))
                 .thenComparingInt(row -> survey.copies(row, state.hosts()))
                 .thenComparingInt(row -> failures.of(row).size())
                 .thenComparingLong(row -> -survey.sizeOf(row).bytes());
@@ -303,7 +301,7 @@ public final class PlacementPlanner {
                 .toList();
     }
 
-    private boolean missesCopy(CatalogueGroupRecord row) {
+    private boolean missesCopy(GroupMetadata row) {
         return survey.missesCopy(row, state.hosts());
     }
 
@@ -314,8 +312,8 @@ public final class PlacementPlanner {
      */
     public PlacementPlan plan(Map<Long, String> failed) {
         Map<String, Optional<Integer>> agreed = new HashMap<>();
-        List<CatalogueGroupRecord> rows = byUrgency();
-        for (CatalogueGroupRecord row : rows) {
+        List<GroupMetadata> rows = byUrgency();
+        for (GroupMetadata row : rows) {
             ReplicaAssignment assignment = row.assignment();
             int replicas = agreed.computeIfAbsent(
                             row.traits().type(), type -> survey.agreedReplicas(state.hosts(), type))
@@ -354,7 +352,7 @@ public final class PlacementPlanner {
      * if all of the group's replicas are running, because they will soon elect a leader. The result is also false for a
      * group that lacks replicas, because {@link #mend} reports that problem instead.
      */
-    private boolean isMovedWithoutLeader(CatalogueGroupRecord row, int replicas) {
+    private boolean isMovedWithoutLeader(GroupMetadata row, int replicas) {
         return row.assignment() != null
                 && (row.target() != 0
                         || (!row.hosts(true).isEmpty() && keepers(row).size() >= replicas))
@@ -369,11 +367,11 @@ public final class PlacementPlanner {
                         : survey.members().contains(host) ? " no longer votes" : " was removed");
     }
 
-    private boolean mayKeep(long host, CatalogueGroupRecord row) {
+    private boolean mayKeep(long host, GroupMetadata row) {
         return state.hosts().contains(host) && !survey.lacks(host, row.traits().type());
     }
 
-    private List<Long> keepers(CatalogueGroupRecord row) {
+    private List<Long> keepers(GroupMetadata row) {
         return row.hosts(false).stream().filter(host -> mayKeep(host, row)).toList();
     }
 
@@ -382,16 +380,16 @@ public final class PlacementPlanner {
      * replica of the group. As a result, a running replica is kept until it can be replaced, while a replica on a lost
      * host is removed.
      */
-    private List<Long> filledUp(List<Long> hosts, CatalogueGroupRecord row, int replicas) {
+    private List<Long> filledUp(List<Long> hosts, GroupMetadata row, int replicas) {
         Stream<Long> running = row.replicas().stream()
-                .map(CatalogueReplicaRecord::host)
+                .map(ReplicaMetadata::host)
                 .filter(host -> !state.hosts().contains(host) && survey.runs(host, row))
                 .sorted(Comparator.comparingInt(host -> loads.zoneExcess(with(hosts, host), replicas)));
         return Stream.concat(hosts.stream(), running.limit(Math.max(0, replicas - hosts.size())))
                 .toList();
     }
 
-    private void undo(CatalogueGroupRecord row) {
+    private void undo(GroupMetadata row) {
         int replicas = replicasOf(row);
         List<Long> hosts = Stream.concat(
                         row.hosts(false).stream().filter(host -> host != row.target()),
@@ -409,7 +407,7 @@ public final class PlacementPlanner {
         add(row, hosts.isEmpty() ? row.hosts(true) : hosts, replicas, 0);
     }
 
-    private void mend(CatalogueGroupRecord row, int replicas) {
+    private void mend(GroupMetadata row, int replicas) {
         String type = row.traits().type();
         List<Long> hosts = keepers(row);
         boolean hasLeader = survey.leaderOf(row) != 0;
@@ -444,7 +442,7 @@ public final class PlacementPlanner {
         }
     }
 
-    private String whyNoLeader(CatalogueGroupRecord row) {
+    private String whyNoLeader(GroupMetadata row) {
         List<Long> lacking = row.hosts().stream()
                 .filter(host -> survey.lacks(host, row.traits().type()))
                 .toList();
@@ -453,7 +451,7 @@ public final class PlacementPlanner {
                 + "If its majority is lost, see `cluster recover-group`";
     }
 
-    private boolean allRun(List<Long> hosts, CatalogueGroupRecord row) {
+    private boolean allRun(List<Long> hosts, GroupMetadata row) {
         return hosts.stream().allMatch(host -> survey.runs(host, row));
     }
 
@@ -461,7 +459,7 @@ public final class PlacementPlanner {
      * Chooses which hosts keep their replicas when a group has more than {@code replicas} replicas. If fewer than that
      * number are running, returns all of the given hosts.
      */
-    private List<Long> withoutSurplus(CatalogueGroupRecord row, List<Long> hosts, int replicas) {
+    private List<Long> withoutSurplus(GroupMetadata row, List<Long> hosts, int replicas) {
         List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
         while (kept.size() > replicas) {
             List<Long> current = kept;
@@ -482,7 +480,7 @@ public final class PlacementPlanner {
         return takers(type).stream().filter(host -> !hosts.contains(host)).min(bestFirst(hosts, type, replicas));
     }
 
-    private Optional<Long> bestTarget(CatalogueGroupRecord row, List<Long> hosts, int replicas, Predicate<Long> takes) {
+    private Optional<Long> bestTarget(GroupMetadata row, List<Long> hosts, int replicas, Predicate<Long> takes) {
         return state.hosts().stream()
                 .filter(host -> !hosts.contains(host))
                 .sorted(Comparator.<Long>comparingInt(host -> failures.rank(row, host))
@@ -498,7 +496,7 @@ public final class PlacementPlanner {
 
     // ---- zones and evenness
 
-    private static int replicasOf(CatalogueGroupRecord row) {
+    private static int replicasOf(GroupMetadata row) {
         return Objects.requireNonNull(row.assignment()).replicas();
     }
 
@@ -506,17 +504,17 @@ public final class PlacementPlanner {
      * Returns the change in a group's {@link HostLoadRanking#zoneExcess} if its replica moved from one host to another.
      * A negative result means that the move would spread the replicas better over the zones.
      */
-    private int zoneCost(CatalogueGroupRecord row, long from, long to) {
+    private int zoneCost(GroupMetadata row, long from, long to) {
         List<Long> hosts = row.hosts(false);
         return loads.zoneExcess(with(without(hosts, from), to), replicasOf(row))
                 - loads.zoneExcess(hosts, replicasOf(row));
     }
 
-    private void spreadOverZones(String type, List<CatalogueGroupRecord> rows) {
+    private void spreadOverZones(String type, List<GroupMetadata> rows) {
         rows.removeIf(row -> loads.zoneExcess(row.hosts(false), replicasOf(row)) > 0 && moveToOtherZone(row, type));
     }
 
-    private boolean moveToOtherZone(CatalogueGroupRecord row, String type) {
+    private boolean moveToOtherZone(GroupMetadata row, String type) {
         for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
             Optional<Long> from = row.hosts(false).stream()
                     .filter(host -> row.replicaOn(to) == null && zoneCost(row, host, to) < 0)
@@ -529,19 +527,19 @@ public final class PlacementPlanner {
         return false;
     }
 
-    private void evenOut(String type, List<CatalogueGroupRecord> rows) {
+    private void evenOut(String type, List<GroupMetadata> rows) {
         for (boolean moved = true; moved; ) {
             moved = moveFromFullestToEmptiest(type, rows);
         }
     }
 
-    private boolean moveFromFullestToEmptiest(String type, List<CatalogueGroupRecord> rows) {
+    private boolean moveFromFullestToEmptiest(String type, List<GroupMetadata> rows) {
         List<Long> sources = state.hosts().stream()
                 .sorted(loads.emptiestFirst(type).reversed())
                 .toList();
         for (long to : takers(type).stream().sorted(loads.emptiestFirst(type)).toList()) {
             for (long from : sources) {
-                Optional<CatalogueGroupRecord> chosen = loads.evensOut(type, from, to)
+                Optional<GroupMetadata> chosen = loads.evensOut(type, from, to)
                         ? rows.stream()
                                 .filter(row -> row.replicaOn(from) != null
                                         && row.replicaOn(to) == null
@@ -559,7 +557,7 @@ public final class PlacementPlanner {
         return false;
     }
 
-    private boolean mayMove(CatalogueGroupRecord row, long to) {
+    private boolean mayMove(GroupMetadata row, long to) {
         return failures.barring(row, to) == null && rooms().fits(row, to);
     }
 
@@ -567,9 +565,9 @@ public final class PlacementPlanner {
      * Adds a note to the plan for each group that is blocked by a recently failed move. Such a group should move a
      * replica to a certain host, but must wait because its last move to that host failed.
      */
-    private void noteBarredMoves(String type, List<CatalogueGroupRecord> rows) {
+    private void noteBarredMoves(String type, List<GroupMetadata> rows) {
         for (long to : takers(type)) {
-            for (CatalogueGroupRecord row : rows) {
+            for (GroupMetadata row : rows) {
                 FailedReplicaMove failure = failures.barring(row, to);
                 if (failure != null
                         && row.replicaOn(to) == null
@@ -586,9 +584,9 @@ public final class PlacementPlanner {
         if (survey.agreedLeaderZone(state.hosts()).isEmpty()) {
             return;
         }
-        List<CatalogueGroupRecord> rows =
+        List<GroupMetadata> rows =
                 movable.values().stream().flatMap(List::stream).toList();
-        for (CatalogueGroupRecord row : rows) {
+        for (GroupMetadata row : rows) {
             long current = row.leaderHost();
             long best = loads.bestLeader(row.hosts(false));
             if (loads.isOutsideLeaderZone(current) != loads.isOutsideLeaderZone(best)
@@ -607,19 +605,19 @@ public final class PlacementPlanner {
      * Looks for a chain of leadership transfers from the host {@code first} to a host that leads at least two fewer
      * groups. A chain is needed to balance two hosts that have no group in common.
      */
-    private void passLeadershipAlong(long first, List<CatalogueGroupRecord> rows) {
-        Map<Long, CatalogueGroupRecord> reachedBy = new HashMap<>();
+    private void passLeadershipAlong(long first, List<GroupMetadata> rows) {
+        Map<Long, GroupMetadata> reachedBy = new HashMap<>();
         Deque<Long> open = new ArrayDeque<>(List.of(first));
         for (Long host = open.poll(); host != null; host = open.poll()) {
             if (loads.leaders(first) - loads.leaders(host) >= 2) {
                 long next = host;
-                for (CatalogueGroupRecord row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
+                for (GroupMetadata row = reachedBy.get(next); row != null; row = reachedBy.get(next)) {
                     add(row, row.hosts(false), replicasOf(row), 0, next);
                     next = row.leaderHost();
                 }
                 return;
             }
-            for (CatalogueGroupRecord row : rows) {
+            for (GroupMetadata row : rows) {
                 for (long other : row.leaderHost() == host ? row.hosts(false) : List.<Long>of()) {
                     if (other != first
                             && loads.isOutsideLeaderZone(other) == loads.isOutsideLeaderZone(first)
@@ -633,7 +631,7 @@ public final class PlacementPlanner {
 
     // ---- steps
 
-    private void addMove(CatalogueGroupRecord row, long from, long to, String reason) {
+    private void addMove(GroupMetadata row, long from, long to, String reason) {
         reasons.put(row.name(), reason);
         add(row, with(without(row.hosts(false), from), to), replicasOf(row), to);
     }
@@ -642,18 +640,18 @@ public final class PlacementPlanner {
      * Adds a step to the plan that assigns a group to the given hosts. Does nothing if the list of hosts is empty, or
      * if the step would not change the group's placement. Returns whether a step was added.
      */
-    private boolean add(CatalogueGroupRecord row, List<Long> hosts, int replicas, long target) {
+    private boolean add(GroupMetadata row, List<Long> hosts, int replicas, long target) {
         long leader = row.leaderHost();
         return !hosts.isEmpty()
                 && add(row, hosts, replicas, target, hosts.contains(leader) ? leader : loads.bestLeader(hosts));
     }
 
-    private boolean add(CatalogueGroupRecord row, List<Long> hosts, int replicas, long target, long leader) {
+    private boolean add(GroupMetadata row, List<Long> hosts, int replicas, long target, long leader) {
         // Count the replicas on non-voting hosts. They still count toward the group's minimum number of voters until
         // their hosts are removed from the cluster. A replica is not counted if its host is unreachable and a
         // replacement has already been chosen.
         long waiting = row.replicas().stream()
-                .map(CatalogueReplicaRecord::host)
+                .map(ReplicaMetadata::host)
                 .filter(host -> survey.members().contains(host)
                         && !state.hosts().contains(host)
                         && (target == 0 || survey.answers(host)))
@@ -687,7 +685,7 @@ public final class PlacementPlanner {
      * Returns how much a move counts toward the target host's limit on concurrent moves. A move that has failed before
      * uses up the whole limit, because a concurrent move may have caused that failure.
      */
-    private int share(CatalogueGroupRecord row, long target) {
+    private int share(GroupMetadata row, long target) {
         return failures.rank(row, target) > 0 ? MOVES_PER_HOST : 1;
     }
 
@@ -710,7 +708,7 @@ public final class PlacementPlanner {
         List<Rearrange.Step> later = new ArrayList<>();
         for (int i = 0; i < steps.size(); i++) {
             Rearrange.Step step = steps.get(i);
-            CatalogueGroupRecord row = step.expected();
+            GroupMetadata row = step.expected();
             long target = step.layout().assignment().target();
             boolean waits = (copying && i >= needed)
                     || (state.paused() && !missesCopy(row) && !failed.contains(row.id()))

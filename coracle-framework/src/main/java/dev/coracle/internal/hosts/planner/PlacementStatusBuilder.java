@@ -3,9 +3,9 @@ package dev.coracle.internal.hosts.planner;
 import dev.coracle.PlacementDetails;
 import dev.coracle.PlacementStatus;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.status.DefaultPlacementDetails;
 import dev.coracle.node.text.Phrase;
@@ -21,14 +21,14 @@ import java.util.stream.Stream;
  * Builds the report that shows operators which hosts run each group. It combines the catalogue, the information that
  * the hosts have reported, and the planned replica moves.
  */
-public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet survey, PlacementPlan plan) {
+public record PlacementStatusBuilder(GroupCatalogueState state, HostPlacementInfoSet survey, PlacementPlan plan) {
     /**
      * Returns the placement status.
      *
      * @param doubts additional reasons why groups are not placed as intended, which are listed before the reasons that
      *     this class finds
      */
-    public PlacementStatus status(List<String> doubts, Function<CatalogueGroupRecord, Duration> ageOfMove) {
+    public PlacementStatus status(List<String> doubts, Function<GroupMetadata, Duration> ageOfMove) {
         FailedReplicaMoveIndex failures = new FailedReplicaMoveIndex(survey);
         return new PlacementStatus(
                 state.paused(),
@@ -43,15 +43,14 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
                 details(ageOfMove, failures));
     }
 
-    private PlacementDetails details(
-            Function<CatalogueGroupRecord, Duration> ageOfMove, FailedReplicaMoveIndex failures) {
+    private PlacementDetails details(Function<GroupMetadata, Duration> ageOfMove, FailedReplicaMoveIndex failures) {
         Map<Long, PlacementDetails.Room> rooms = new HashMap<>();
         survey.profiles()
                 .forEach((id, profile) -> rooms.put(id, profile.figures().room()));
         rooms.values().removeIf(HostResourceReport.UNKNOWN.room()::equals);
         Map<String, PlacementDetails.Size> sizes = new HashMap<>();
         Map<String, PlacementDetails.Progress> progress = new HashMap<>();
-        for (CatalogueGroupRecord row : state.groups().values()) {
+        for (GroupMetadata row : state.groups().values()) {
             survey.reportedSize(row).ifPresent(size -> sizes.put(row.name(), size));
             if (row.target() != 0) {
                 progress.put(
@@ -64,7 +63,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
         return new DefaultPlacementDetails(rooms, sizes, progress, zones.atRisk(), zones.warnings());
     }
 
-    private long receivedBytes(CatalogueGroupRecord row) {
+    private long receivedBytes(GroupMetadata row) {
         HostResourceReport.Arrival arrival = survey.arrivalOf(row);
         if (arrival == null) {
             return survey.figuresOf(row.target()).sizes().containsKey(row.id())
@@ -74,7 +73,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
         return arrival.bytes();
     }
 
-    private String lastFailure(CatalogueGroupRecord row, List<FailedReplicaMove> earlier) {
+    private String lastFailure(GroupMetadata row, List<FailedReplicaMove> earlier) {
         String trouble = survey.troubleOfMove(row);
         HostResourceReport.Arrival arrival = survey.arrivalOf(row);
         if (trouble != null) {
@@ -88,7 +87,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
                 .orElse("");
     }
 
-    private boolean waitsForPause(CatalogueGroupRecord row) {
+    private boolean waitsForPause(GroupMetadata row) {
         return state.paused() && !survey.missesCopy(row, state.hosts());
     }
 
@@ -101,7 +100,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
         if (waiting > 0) {
             obstacles.add("moves are paused, and " + waiting + " groups wait for that to end");
         }
-        for (CatalogueGroupRecord row : state.groups().values()) {
+        for (GroupMetadata row : state.groups().values()) {
             String trouble = survey.troubleOfMove(row);
             if (row.assignment() != null && row.hosts().stream().noneMatch(survey::answers)) {
                 obstacles.add("no host of \"" + row.name() + "\" answers; they are " + row.hosts()
@@ -140,8 +139,8 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
         String problem = profile == null ? silence : profile.shortage();
         if (problem.isEmpty() && !state.hosts().contains(id)) {
             problem = "it does not vote";
-        } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= CatalogueState.MAX_REPLICAS) {
-            problem = "it runs " + CatalogueState.MAX_REPLICAS + " replicas";
+        } else if (problem.isEmpty() && state.groups().census().replicasOn(id) >= GroupCatalogueState.MAX_REPLICAS) {
+            problem = "it runs " + GroupCatalogueState.MAX_REPLICAS + " replicas";
         } else if (problem.isEmpty() && failures.barsAll(id)) {
             problem = "a recent move to it has failed";
         }
@@ -153,7 +152,7 @@ public record PlacementStatusBuilder(CatalogueState state, HostPlacementInfoSet 
                 problem);
     }
 
-    private PlacementStatus.Group group(CatalogueGroupRecord row) {
+    private PlacementStatus.Group group(GroupMetadata row) {
         ReplicaAssignment assignment = row.assignment();
         return new PlacementStatus.Group(
                 row.name(), assignment == null ? 0 : assignment.replicas(), row.hosts(), survey.leaderOf(row));

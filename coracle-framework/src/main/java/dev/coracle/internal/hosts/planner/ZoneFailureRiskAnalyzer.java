@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.planner;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Finds the zones whose loss would stop groups or the cluster, and zone settings that look like mistakes. */
-record ZoneFailureRiskAnalyzer(CatalogueState state, HostPlacementInfoSet survey) {
+record ZoneFailureRiskAnalyzer(GroupCatalogueState state, HostPlacementInfoSet survey) {
     /** The smallest group that can survive the loss of a host. Smaller groups are not reported. */
     private static final int MIN_VOTERS = 3;
 
@@ -30,7 +30,7 @@ record ZoneFailureRiskAnalyzer(CatalogueState state, HostPlacementInfoSet survey
             return risks;
         }
         neededByHosts().forEach(zone -> risks.put(zone, new ArrayList<>()));
-        for (CatalogueGroupRecord row : state.groups().values()) {
+        for (GroupMetadata row : state.groups().values()) {
             ReplicaAssignment assignment = row.assignment();
             int wanted = assignment == null ? state.hosts().size() : assignment.replicas();
             List<Long> voters = row.target() == 0 && row.staying().size() >= wanted

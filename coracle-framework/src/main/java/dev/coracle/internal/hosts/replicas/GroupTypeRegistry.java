@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ public interface GroupTypeRegistry {
      * lacks the group's type. Called on the root group's worker.
      */
     @Nullable
-    ReplicaStartSettings planFor(CatalogueGroupRecord row);
+    ReplicaStartSettings planFor(GroupMetadata row);
 
     /**
      * Returns the unchangeable properties of the named group type, or null if the type is not configured on this host.

@@ -7,9 +7,9 @@ import dev.coracle.RaftStatus;
 import dev.coracle.Usage;
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.root.HostPlacementServices;
 import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector;
@@ -50,7 +50,7 @@ public final class HostHealth implements HostedGroupsStatus {
     private static final ReplicaReportCollector.Answers NO_ANSWERS = new ReplicaReportCollector.Answers(Map.of());
 
     private final long host;
-    private final Supplier<CatalogueState> catalogue;
+    private final Supplier<GroupCatalogueState> catalogue;
     private final ReplacementHostReadinessGate copies;
     private final HostPlacementServices placement;
     private final ReplicaSet replicas;
@@ -74,7 +74,7 @@ public final class HostHealth implements HostedGroupsStatus {
      */
     public HostHealth(
             long host,
-            Supplier<CatalogueState> catalogue,
+            Supplier<GroupCatalogueState> catalogue,
             ReplacementHostReadinessGate copies,
             HostPlacementServices placement,
             ReplicaSet replicas,
@@ -125,12 +125,12 @@ public final class HostHealth implements HostedGroupsStatus {
         }
     }
 
-    private Stream<Long> otherHostsOf(CatalogueGroupRecord row) {
+    private Stream<Long> otherHostsOf(GroupMetadata row) {
         return row.hosts().stream().filter(other -> other != host);
     }
 
     private List<Optional<GroupStatus>> otherReplicas(String group) {
-        CatalogueGroupRecord row = catalogue.get().group(group);
+        GroupMetadata row = catalogue.get().group(group);
         if (row == null) {
             return List.of();
         }
@@ -145,7 +145,7 @@ public final class HostHealth implements HostedGroupsStatus {
         // First check whether any replicas still await replacement, and only then read the catalogue. In this order, if
         // no replica is waiting, the catalogue is sure to include all replacements.
         String missing = copies.unreadyReason();
-        CatalogueState state = catalogue.get();
+        GroupCatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
         List<ReplicaSlot> own = replicas.own();
         int elsewhere = replicas.slots().size() - own.size();
@@ -172,7 +172,7 @@ public final class HostHealth implements HostedGroupsStatus {
             RaftStatus root,
             boolean servesAlone,
             String missing,
-            CatalogueState state,
+            GroupCatalogueState state,
             List<ReplicaStatusSample> samples) {
         boolean hasJustStarted =
                 !readiness.isReady() && timing.nanoTime() - startNanos < CONFIRMATION_TIMEOUTS * timing.electionNanos();
@@ -204,12 +204,12 @@ public final class HostHealth implements HostedGroupsStatus {
                 timing.nanoTime());
     }
 
-    private boolean isAwaited(GroupStatus group, CatalogueState state) {
-        CatalogueGroupRecord row = state.group(group.name());
+    private boolean isAwaited(GroupStatus group, GroupCatalogueState state) {
+        GroupMetadata row = state.group(group.name());
         if (row == null) {
             return state.hosts().contains(host) && !placement.declarers().othersLack(group.type());
         }
-        CatalogueReplicaRecord replica = row.replicaOn(host);
+        ReplicaMetadata replica = row.replicaOn(host);
         ReplicaSlot slot = replicas.slot(group.name());
         if (replica == null || slot == null || slot.isIdleByChoice()) {
             return false;

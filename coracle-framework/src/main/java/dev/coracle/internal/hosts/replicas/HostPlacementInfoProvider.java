@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
@@ -53,7 +53,7 @@ public record HostPlacementInfoProvider(
         Set<Long> leading = new HashSet<>();
         Set<Long> stopped = new HashSet<>();
         for (ReplicaSlot slot : own) {
-            CatalogueGroupRecord row = slot.row();
+            GroupMetadata row = slot.row();
             if (row != null && slot.leads()) {
                 leading.add(row.id());
             } else if (row != null && slot.status().whyStopped() != null) {
@@ -95,7 +95,7 @@ public record HostPlacementInfoProvider(
         record Candidate(GroupEngine<?, ?, ?> engine, long logBytes) {}
         List<Candidate> candidates = new ArrayList<>();
         for (ReplicaSlot slot : slots.get()) {
-            CatalogueGroupRecord row = slot.row();
+            GroupMetadata row = slot.row();
             GroupEngine<?, ?, ?> engine = slot.running();
             if (row != null
                     && row.assignment() != null
@@ -154,7 +154,7 @@ public record HostPlacementInfoProvider(
         record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}
         List<Stored> all = new ArrayList<>();
         for (ReplicaSlot slot : own) {
-            CatalogueGroupRecord row = slot.row();
+            GroupMetadata row = slot.row();
             GroupEngine<?, ?, ?> engine = slot.running();
             if (row != null && engine != null) {
                 ReplicaSizeTracker footprint = engine.replica().footprint();

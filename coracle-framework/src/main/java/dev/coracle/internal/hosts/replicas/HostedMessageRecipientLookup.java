@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.node.Reply;
 import java.util.function.BooleanSupplier;
@@ -13,20 +13,20 @@ import org.jspecify.annotations.Nullable;
 
 /** Resolves a host's groups as the recipients of each other's messages. Thread-safe. */
 final class HostedMessageRecipientLookup implements MessageRecipientLookup {
-    private final Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes;
+    private final Function<GroupMetadata, @Nullable LeaderRequestRouter> routes;
     private final LongSupplier clusterId;
     private final GroupTypeRegistry types;
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final BooleanSupplier mayDelete;
 
     /** The latest catalogue state that the host's replicas have been updated to. */
-    private volatile CatalogueState catalogue = CatalogueState.EMPTY;
+    private volatile GroupCatalogueState catalogue = GroupCatalogueState.EMPTY;
 
     HostedMessageRecipientLookup(
-            Function<CatalogueGroupRecord, @Nullable LeaderRequestRouter> routes,
+            Function<GroupMetadata, @Nullable LeaderRequestRouter> routes,
             LongSupplier clusterId,
             GroupTypeRegistry types,
-            CatalogueEditor editor,
+            GroupCatalogueUpdater editor,
             BooleanSupplier mayDelete) {
         this.routes = routes;
         this.clusterId = clusterId;
@@ -35,7 +35,7 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
         this.mayDelete = mayDelete;
     }
 
-    void follow(CatalogueState state) {
+    void follow(GroupCatalogueState state) {
         catalogue = state;
     }
 
@@ -45,12 +45,12 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     }
 
     @Override
-    public CatalogueState catalogue() {
+    public GroupCatalogueState catalogue() {
         return catalogue;
     }
 
     @Override
-    public void catchUp(Reply<CatalogueState> reply) {
+    public void catchUp(Reply<GroupCatalogueState> reply) {
         editor.catchUp(editor.timing().nanoTime() + editor.timing().electionNanos(), reply);
     }
 
@@ -65,7 +65,7 @@ final class HostedMessageRecipientLookup implements MessageRecipientLookup {
     }
 
     @Override
-    public @Nullable LeaderRequestRouter routeTo(CatalogueGroupRecord group) {
+    public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
         return routes.apply(group);
     }
 }

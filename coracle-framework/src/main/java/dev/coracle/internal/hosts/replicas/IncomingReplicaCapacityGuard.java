@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.state.ReplicaSizeTracker;
@@ -41,7 +41,7 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
     private boolean marked;
 
     IncomingReplicaCapacityGuard(
-            CatalogueReplicaRecord replica,
+            ReplicaMetadata replica,
             boolean onDisk,
             MemberLifecycle lifecycle,
             HeapGauge heap,
@@ -58,7 +58,7 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
      * Returns whether a replica that is about to start needs this guard. It does if it is being moved to this host and
      * has not finished loading its group's state.
      */
-    static boolean isNeeded(CatalogueGroupRecord row, CatalogueReplicaRecord replica, SharedReplicaFiles files) {
+    static boolean isNeeded(GroupMetadata row, ReplicaMetadata replica, SharedReplicaFiles files) {
         return row.assignment() != null
                 && !row.firstMembers().contains(replica.memberId())
                 && ((row.isMoving(replica.host()) && files.extent(replica.key()).lastIndex() == 0)

@@ -1,15 +1,15 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
 import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves the members of a hosted group to the addresses of their hosts. */
-record ReplicaAddressBook(GroupAddressBook hosts, CatalogueGroupRecord row) implements GroupAddressBook {
+record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata row) implements GroupAddressBook {
     @Override
     public String ownAddress() {
         return hosts.ownAddress();
@@ -17,13 +17,13 @@ record ReplicaAddressBook(GroupAddressBook hosts, CatalogueGroupRecord row) impl
 
     @Override
     public @Nullable String addressOf(long id) {
-        return hosts.addressOf(CatalogueReplicaRecord.hostOf(id));
+        return hosts.addressOf(ReplicaMetadata.hostOf(id));
     }
 
     @Override
     public SortedMap<Long, String> recorded() {
         SortedMap<Long, String> addresses = MemberIds.byId();
-        for (CatalogueReplicaRecord replica : row.replicas()) {
+        for (ReplicaMetadata replica : row.replicas()) {
             addresses.put(replica.memberId(), Objects.requireNonNullElse(addressOf(replica.memberId()), ""));
         }
         return addresses;
@@ -35,11 +35,11 @@ record ReplicaAddressBook(GroupAddressBook hosts, CatalogueGroupRecord row) impl
 
     @Override
     public boolean isReachableElsewhere(long id, String address) {
-        return hosts.isReachableElsewhere(CatalogueReplicaRecord.hostOf(id), address);
+        return hosts.isReachableElsewhere(ReplicaMetadata.hostOf(id), address);
     }
 
     @Override
     public long silentNanos(long id) {
-        return hosts.silentNanos(CatalogueReplicaRecord.hostOf(id));
+        return hosts.silentNanos(ReplicaMetadata.hostOf(id));
     }
 }

@@ -8,9 +8,9 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.GroupMemberIdentity;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
@@ -157,7 +157,7 @@ public final class ReplicaFactory {
      * Logs a warning for each log entry that is configured to be skipped, but whose group is not in the catalogue. This
      * is not an error, because a joining host may learn of the group later.
      */
-    void warnOfStraySkips(CatalogueState state) {
+    void warnOfStraySkips(GroupCatalogueState state) {
         for (ClusterLogEntryId entry : host.skippedEntries) {
             if (state.groups().values().stream().noneMatch(row -> row.clusterId() == entry.clusterId())) {
                 LOG.warn(
@@ -173,8 +173,8 @@ public final class ReplicaFactory {
      * stopping, and reports the failure as its stop reason.
      */
     <C, R extends @Nullable Object, S extends StateMachine<C, R>> StartedReplica start(
-            CatalogueGroupRecord row,
-            CatalogueReplicaRecord placed,
+            GroupMetadata row,
+            ReplicaMetadata placed,
             MemberConfiguration<C, R, S> settings,
             GroupThreads threads,
             MessageRecipientLookup recipients,
@@ -260,8 +260,8 @@ public final class ReplicaFactory {
     }
 
     private ReplicaContext newContext(
-            CatalogueGroupRecord row,
-            CatalogueReplicaRecord placed,
+            GroupMetadata row,
+            ReplicaMetadata placed,
             MemberConfiguration<?, ?, ?> settings,
             ReplicaStorage storage,
             CodecTaskQueue queue,
@@ -296,16 +296,16 @@ public final class ReplicaFactory {
         RequestRetryQueue parked = new RequestRetryQueue();
         return new RemoteRequestRouter(
                 peers.sender,
-                new HostClientLeaderLocator(slot, rootNode.id(), root.contacts(), peers, parked),
+                new LocalFirstLeaderLocator(slot, rootNode.id(), root.contacts(), peers, parked),
                 parked,
                 ResultDecoder.in(slot.threads().queue(), clock),
                 RemoteRequestRouter.Limit.NONE);
     }
 
     /** Creates the components of this host's client for a group. */
-    HostLocalGroupClient newClient(ReplicaSlot slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
+    GroupClientComponents newClient(ReplicaSlot slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
         LeaderRequestRouter route = newRoute(slot, rootNode);
-        return new HostLocalGroupClient(
+        return new GroupClientComponents(
                 new PendingRequestTracker(
                         new HostClientRequestContext(route, slot, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),

@@ -4,14 +4,14 @@ import dev.coracle.StopReason;
 import dev.coracle.internal.backup.ConsistentBackupSource;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.DeletedGroupRecords;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.PendingGroupDeletion;
-import dev.coracle.internal.hosts.root.CatalogueEditor;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -72,7 +72,7 @@ public final class ReplicaSet {
     private boolean closed;
 
     /** The last catalogue state that was processed, or null before the first. Used only on the root group's worker. */
-    private @Nullable CatalogueState followed;
+    private @Nullable GroupCatalogueState followed;
 
     /** Creates the set, with a {@link ReplicaSlot} for each group that the application has declared. */
     public ReplicaSet(
@@ -80,7 +80,7 @@ public final class ReplicaSet {
             ReplicaFactory factory,
             SharedReplicaFiles files,
             GroupTypeRegistry types,
-            CatalogueEditor editor,
+            GroupCatalogueUpdater editor,
             Consumer<Dropped.Stop> reports) {
         this.root = root;
         this.factory = factory;
@@ -106,11 +106,11 @@ public final class ReplicaSet {
      * Starts the replicas that a catalogue state places on this host, and drops all others. Called on the root group's
      * worker.
      */
-    public synchronized void follow(CatalogueState state) throws StorageException {
+    public synchronized void follow(GroupCatalogueState state) throws StorageException {
         if (closed) {
             return;
         }
-        CatalogueState before = Objects.requireNonNullElse(followed, CatalogueState.EMPTY);
+        GroupCatalogueState before = Objects.requireNonNullElse(followed, GroupCatalogueState.EMPTY);
         if (followed == null) {
             files.storeShapes();
             factory.warnOfStraySkips(state);
@@ -122,8 +122,8 @@ public final class ReplicaSet {
         recipients.follow(state);
         Map<Long, CompletableFuture<List<Long>>> downs = new HashMap<>();
         for (String name : state.groups().changedSince(before.groups())) {
-            CatalogueGroupRecord old = before.group(name);
-            CatalogueGroupRecord row = state.group(name);
+            GroupMetadata old = before.group(name);
+            GroupMetadata row = state.group(name);
             if (old != null && (row == null || row.id() != old.id())) {
                 downs.put(old.id(), end(old));
             }
@@ -146,14 +146,14 @@ public final class ReplicaSet {
      * Removes a deleted group from this set and stops its replica. When the replica has stopped, the returned future
      * completes with the IDs of the voters in the replica's last known configuration.
      */
-    private CompletableFuture<List<Long>> end(CatalogueGroupRecord deleted) {
+    private CompletableFuture<List<Long>> end(GroupMetadata deleted) {
         ReplicaSlot slot = Objects.requireNonNull(slots.remove(deleted.name()));
         ending.put(deleted.id(), slot);
         var unused = slot.delete().thenRun(() -> ending.remove(deleted.id()));
         return slot.down();
     }
 
-    private void follow(String name, @Nullable CatalogueGroupRecord row) {
+    private void follow(String name, @Nullable GroupMetadata row) {
         ReplicaSlot slot = slots.get(name);
         ReplicaStartSettings declared = types.plans().get(name);
         if (slot == null && (row != null || declared != null)) {
@@ -190,9 +190,9 @@ public final class ReplicaSet {
      * Returns the router through which this host sends requests to a group's leader. Returns null if the group has been
      * deleted, or if this host has not yet processed the group's catalogue record.
      */
-    public @Nullable LeaderRequestRouter routeTo(CatalogueGroupRecord group) {
+    public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
         ReplicaSlot slot = slots.get(group.name());
-        CatalogueGroupRecord row = slot == null ? null : slot.row();
+        GroupMetadata row = slot == null ? null : slot.row();
         return slot == null || row == null || row.id() != group.id()
                 ? null
                 : slot.clients().route(() -> factory.newRoute(slot, root));
@@ -218,7 +218,7 @@ public final class ReplicaSet {
      */
     public @Nullable ReplicaSlot slot(String name, long id) {
         ReplicaSlot slot = slots.get(name);
-        CatalogueGroupRecord row = slot == null ? null : slot.row();
+        GroupMetadata row = slot == null ? null : slot.row();
         return row != null && row.id() == id ? slot : null;
     }
 
@@ -269,8 +269,8 @@ public final class ReplicaSet {
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
         ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
         GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
-        CatalogueGroupRecord row = slot == null ? null : slot.row();
-        CatalogueReplicaRecord replica = row == null ? null : row.replicaOn(root.id());
+        GroupMetadata row = slot == null ? null : slot.row();
+        ReplicaMetadata replica = row == null ? null : row.replicaOn(root.id());
         return engine == null
                         || replica == null
                         || replica.memberId() != engine.node().id()
@@ -279,7 +279,7 @@ public final class ReplicaSet {
     }
 
     /** Creates the components that this host needs to send requests to a group as a client. */
-    public HostLocalGroupClient newClient(ReplicaSlot slot, GroupTypeSettings<?, ?, ?> type) {
+    public GroupClientComponents newClient(ReplicaSlot slot, GroupTypeSettings<?, ?, ?> type) {
         return factory.newClient(slot, type.template(), root);
     }
 

@@ -6,11 +6,11 @@ import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
-import dev.coracle.internal.effects.state.EffectSourceIdentity;
+import dev.coracle.internal.effects.state.EventSourceIdentity;
 import dev.coracle.internal.hosts.root.SupportedGroupTypesQuery;
 import dev.coracle.internal.local.FailureAdvice;
 import dev.coracle.internal.member.GroupEngine;
@@ -49,7 +49,7 @@ public final class ReplicaSlot {
     private final @Nullable ReplicaStartSettings plan;
 
     /** The group's catalogue row, or null until the catalogue has the group. */
-    private volatile @Nullable CatalogueGroupRecord row;
+    private volatile @Nullable GroupMetadata row;
 
     /** The state of the replica. Modified only on the worker. */
     private volatile ReplicaSlotState state = new ReplicaSlotState.Vacant();
@@ -104,7 +104,7 @@ public final class ReplicaSlot {
      * Schedules an update that starts, stops or replaces the replica to match the group's row in the catalogue. Called
      * for each new catalogue state that contains the group.
      */
-    void follow(CatalogueGroupRecord current) {
+    void follow(GroupMetadata current) {
         if (!current.equals(row)) {
             row = current;
             worker.execute(this::update);
@@ -123,10 +123,10 @@ public final class ReplicaSlot {
     }
 
     private void update() {
-        CatalogueGroupRecord current = Objects.requireNonNull(row);
+        GroupMetadata current = Objects.requireNonNull(row);
         boolean ends = deleted;
-        CatalogueReplicaRecord wanted = ends ? null : current.replicaOn(host);
-        CatalogueReplicaRecord old = state.placed();
+        ReplicaMetadata wanted = ends ? null : current.replicaOn(host);
+        ReplicaMetadata old = state.placed();
         if (old != null && (wanted == null || wanted.memberId() != old.memberId()) && !maybeEnd(old, wanted, ends)) {
             return;
         }
@@ -153,7 +153,7 @@ public final class ReplicaSlot {
         }
     }
 
-    private ReplicaSlotState firstState(CatalogueGroupRecord current, CatalogueReplicaRecord wanted) {
+    private ReplicaSlotState firstState(GroupMetadata current, ReplicaMetadata wanted) {
         return current.isMoving(host) && files.loadingMark(wanted.key()).exists()
                 ? new ReplicaSlotState.GivenUp(
                         wanted,
@@ -166,7 +166,7 @@ public final class ReplicaSlot {
      * files are deleted, unless a recovery will restart the group from them. If it has not, another call of
      * {@code update} is scheduled.
      */
-    private boolean maybeEnd(CatalogueReplicaRecord old, @Nullable CatalogueReplicaRecord successor, boolean ends) {
+    private boolean maybeEnd(ReplicaMetadata old, @Nullable ReplicaMetadata successor, boolean ends) {
         StartedReplica last = state.started();
         if (last != null) {
             String reason = ends
@@ -196,13 +196,13 @@ public final class ReplicaSlot {
         return true;
     }
 
-    private synchronized void drop(CatalogueReplicaRecord replica) {
+    private synchronized void drop(ReplicaMetadata replica) {
         if (!closed) {
             files.drop(replica.key());
         }
     }
 
-    private void start(CatalogueGroupRecord current, CatalogueReplicaRecord wanted) {
+    private void start(GroupMetadata current, ReplicaMetadata wanted) {
         if (plan == null) {
             state = state.withProblem(SupportedGroupTypesQuery.MISSING_TYPE + " \""
                     + current.traits().type() + "\". Declare the group, and start the host again; its files are kept");
@@ -338,8 +338,8 @@ public final class ReplicaSlot {
     }
 
     private void awaitStart(CompletableFuture<VoidResult> reached) {
-        CatalogueReplicaRecord wanted = replicaRow();
-        CatalogueReplicaRecord placed = state.placed();
+        ReplicaMetadata wanted = replicaRow();
+        ReplicaMetadata placed = state.placed();
         StartedReplica last = state.started();
         if (wanted == null || (placed != null && placed.memberId() == wanted.memberId())) {
             var unused = after(StartedReplica::restored).thenRun(() -> reached.complete(VoidResult.DONE));
@@ -403,7 +403,7 @@ public final class ReplicaSlot {
      * behind, or may stop at any moment.
      */
     private boolean isInTransit() {
-        CatalogueGroupRecord current = row;
+        GroupMetadata current = row;
         return current != null && current.isMoving(host) && !leads();
     }
 
@@ -440,7 +440,7 @@ public final class ReplicaSlot {
      * entirely on other hosts.
      */
     public boolean concernsHost() {
-        CatalogueGroupRecord current = row;
+        GroupMetadata current = row;
         return current == null || current.concerns(host);
     }
 
@@ -467,8 +467,8 @@ public final class ReplicaSlot {
      * includes the replica's term, last log entry and voters.
      */
     public ReplicaRecoveryInfo facts() {
-        CatalogueGroupRecord current = row;
-        CatalogueReplicaRecord replica = replicaRow();
+        GroupMetadata current = row;
+        ReplicaMetadata replica = replicaRow();
         NodeView view = lastView();
         return current == null || replica == null
                 ? ReplicaRecoveryInfo.NONE
@@ -503,7 +503,7 @@ public final class ReplicaSlot {
     private long lastSource() {
         StartedReplica last = state.started();
         GroupEngine<?, ?, ?> engine = last == null ? null : last.engine();
-        EffectSourceIdentity origin =
+        EventSourceIdentity origin =
                 engine == null ? null : engine.effects().state().origin();
         return origin != null && origin.active() ? origin.identity() : 0;
     }
@@ -514,18 +514,18 @@ public final class ReplicaSlot {
 
     /** Returns whether the catalogue assigns a replica to this host, and that replica is not being moved or removed. */
     boolean isPlaced() {
-        CatalogueGroupRecord current = row;
-        CatalogueReplicaRecord replica = replicaRow();
+        GroupMetadata current = row;
+        ReplicaMetadata replica = replicaRow();
         return current != null && replica != null && !replica.leaving() && !current.isMoving(host);
     }
 
     HostStorage.Extent storedLog() {
-        CatalogueReplicaRecord replica = replicaRow();
+        ReplicaMetadata replica = replicaRow();
         return replica == null ? HostStorage.Extent.EMPTY : files.extent(replica.key());
     }
 
-    private @Nullable CatalogueReplicaRecord replicaRow() {
-        CatalogueGroupRecord current = row;
+    private @Nullable ReplicaMetadata replicaRow() {
+        GroupMetadata current = row;
         return current == null ? null : current.replicaOn(host);
     }
 
@@ -543,13 +543,13 @@ public final class ReplicaSlot {
 
     /** Returns the name of the group's type, from the catalogue or else from the declaration. */
     public String type() {
-        CatalogueGroupRecord current = row;
+        GroupMetadata current = row;
         return current != null
                 ? current.traits().type()
                 : Objects.requireNonNull(plan).type().name();
     }
 
-    public @Nullable CatalogueGroupRecord row() {
+    public @Nullable GroupMetadata row() {
         return row;
     }
 

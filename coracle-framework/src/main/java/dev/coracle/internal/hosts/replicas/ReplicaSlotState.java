@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,19 +25,19 @@ sealed interface ReplicaSlotState {
     record Vacant() implements ReplicaSlotState {}
 
     /** The replica is about to start, or is starting. */
-    record Starting(CatalogueReplicaRecord placed) implements ReplicaSlotState {}
+    record Starting(ReplicaMetadata placed) implements ReplicaSlotState {}
 
     /**
      * The replica cannot start. The host tries again only if the replica is restarted, or if the catalogue assigns a
      * different replica of the group to this host.
      */
-    record Refused(@Nullable CatalogueReplicaRecord placed, String problem) implements ReplicaSlotState {}
+    record Refused(@Nullable ReplicaMetadata placed, String problem) implements ReplicaSlotState {}
 
     /**
      * The replica was being moved to this host, but was aborted because it would have filled the heap or the disk. It
      * stays in this state until the move is undone. See {@link IncomingReplicaCapacityGuard}.
      */
-    record GivenUp(CatalogueReplicaRecord placed, String problem) implements ReplicaSlotState {}
+    record GivenUp(ReplicaMetadata placed, String problem) implements ReplicaSlotState {}
 
     /**
      * The replica has started. It may have stopped since.
@@ -45,14 +45,14 @@ sealed interface ReplicaSlotState {
      * @param problem the error if the slot's worker has thrown since the start, and otherwise null
      */
     record Started(
-            CatalogueReplicaRecord placed,
+            ReplicaMetadata placed,
             StartedReplica started,
             @Nullable String problem) implements ReplicaSlotState {}
 
     /**
      * Returns the catalogue's record of the replica whose files are on this host, or null if there is no such replica.
      */
-    default @Nullable CatalogueReplicaRecord placed() {
+    default @Nullable ReplicaMetadata placed() {
         return null;
     }
 
@@ -74,7 +74,7 @@ sealed interface ReplicaSlotState {
         if (this instanceof Started last) {
             return new Started(last.placed(), last.started(), null);
         }
-        CatalogueReplicaRecord replica = placed();
+        ReplicaMetadata replica = placed();
         return replica == null ? new Vacant() : new Starting(replica);
     }
 }

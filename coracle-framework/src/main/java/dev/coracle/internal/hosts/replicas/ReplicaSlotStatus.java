@@ -1,9 +1,9 @@
 package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -12,12 +12,11 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicaSlotStatus {
     private final String name;
     private final long host;
-    private final @Nullable CatalogueGroupRecord row;
+    private final @Nullable GroupMetadata row;
     private final boolean deleted;
     private final ReplicaSlotState state;
 
-    ReplicaSlotStatus(
-            String name, long host, @Nullable CatalogueGroupRecord row, boolean deleted, ReplicaSlotState state) {
+    ReplicaSlotStatus(String name, long host, @Nullable GroupMetadata row, boolean deleted, ReplicaSlotState state) {
         this.name = name;
         this.host = host;
         this.row = row;
@@ -67,7 +66,7 @@ public final class ReplicaSlotStatus {
         if (reason == null) {
             return state.problem();
         }
-        String text = CatalogueReplicaRecord.namingHosts(reason.text());
+        String text = ReplicaMetadata.namingHosts(reason.text());
         // The error text may advise replacing the whole member, which here means the whole host. So add a hint on how
         // to replace only this replica. Omit the hint if the cause is a missing Java class, because a new replica would
         // fail in the same way.

@@ -4,8 +4,8 @@ import dev.coracle.GroupStatus;
 import dev.coracle.RaftStatus;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.status.ReplicaReport;
@@ -73,7 +73,7 @@ public final class ReplicaStatusCollector {
                         ReplyCallbacks.of(
                                 status -> sample.complete(answered(slot, engine, status)),
                                 failure -> sample.complete(
-                                        unanswered(slot, CatalogueReplicaRecord.namingHosts(failure.text())))));
+                                        unanswered(slot, ReplicaMetadata.namingHosts(failure.text())))));
         return sample;
     }
 
@@ -83,8 +83,7 @@ public final class ReplicaStatusCollector {
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());
         warnings.replaceAll(Objects.requireNonNull(slot.row())::namingHosts);
-        String unreadyReason =
-                CatalogueReplicaRecord.namingHosts(replica.activity().unreadyReason());
+        String unreadyReason = ReplicaMetadata.namingHosts(replica.activity().unreadyReason());
         Vitals vitals = replica.activity().vitals();
         EffectsStatus effects = engine.effects().status();
         GroupStatus status = new GroupStatus(
@@ -94,7 +93,7 @@ public final class ReplicaStatusCollector {
                 GroupStatus.State.RUNNING,
                 WarningClassifier.hearsNoLeader(unreadyReason)
                         ? RawNode.NONE
-                        : CatalogueReplicaRecord.hostOf(replica.leader()),
+                        : ReplicaMetadata.hostOf(replica.leader()),
                 replica.term(),
                 replica.commit(),
                 replica.applied(),
@@ -123,7 +122,7 @@ public final class ReplicaStatusCollector {
                 slot.type(),
                 clusterId(slot),
                 GroupStatus.State.RUNNING,
-                CatalogueReplicaRecord.hostOf(view.leader()),
+                ReplicaMetadata.hostOf(view.leader()),
                 view.term(),
                 view.commit(),
                 view.applied(),
@@ -158,7 +157,7 @@ public final class ReplicaStatusCollector {
     private static ReplicaReport report(
             ReplicaSlot slot, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
         HostStorage.Extent log = slot.storedLog();
-        CatalogueGroupRecord row = slot.row();
+        GroupMetadata row = slot.row();
         long commit = Math.max(log.commit(), status.commit());
         boolean hasData = row != null && commit > row.firstMembers().size();
         return new ReplicaReport(
@@ -170,11 +169,11 @@ public final class ReplicaStatusCollector {
     }
 
     private static List<Long> hostsOf(List<Long> members) {
-        return members.stream().map(CatalogueReplicaRecord::hostOf).sorted().toList();
+        return members.stream().map(ReplicaMetadata::hostOf).sorted().toList();
     }
 
     private static long clusterId(ReplicaSlot slot) {
-        CatalogueGroupRecord row = slot.row();
+        GroupMetadata row = slot.row();
         return row == null ? 0 : row.clusterId();
     }
 

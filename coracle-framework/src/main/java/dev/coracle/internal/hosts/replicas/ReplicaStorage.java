@@ -2,10 +2,10 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.effects.state.VerifiedDigestIndexStore;
+import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.state.SkippedEntryFiles;
@@ -18,17 +18,13 @@ import java.util.concurrent.CompletableFuture;
  */
 final class ReplicaStorage implements GroupStorage {
     private final SharedReplicaFiles host;
-    private final CatalogueGroupRecord row;
-    private final CatalogueReplicaRecord replica;
+    private final GroupMetadata row;
+    private final ReplicaMetadata replica;
     private final StateMachine<?, ?> applied;
 
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
-    ReplicaStorage(
-            SharedReplicaFiles host,
-            CatalogueGroupRecord row,
-            CatalogueReplicaRecord replica,
-            StateMachine<?, ?> applied) {
+    ReplicaStorage(SharedReplicaFiles host, GroupMetadata row, ReplicaMetadata replica, StateMachine<?, ?> applied) {
         this.host = host;
         this.row = row;
         this.replica = replica;
@@ -86,7 +82,7 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public VerifiedDigestIndexStore agreements() {
+    public VerifiedLogRangeStore agreements() {
         return host.agreementsOf(replica.key());
     }
 }

@@ -5,14 +5,14 @@ import dev.coracle.StateMachine;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.state.SkippedEntryFiles;
 import dev.coracle.node.Disk;
@@ -87,7 +87,7 @@ public final class SharedReplicaFiles {
      * converted for the recovered group.
      */
     MemberLogAndSnapshotStores open(
-            CatalogueReplicaRecord replica,
+            ReplicaMetadata replica,
             @Nullable RestoreSourceReplica seed,
             StateMachine<?, ?> applied,
             StateMachine<?, ?> machine,
@@ -111,7 +111,7 @@ public final class SharedReplicaFiles {
      * that make this replica the only member, and marks all entries as committed. This method is safe to run again if a
      * crash interrupts it.
      */
-    private void recover(CatalogueReplicaRecord replica, RestoreSourceReplica seed) throws StorageException {
+    private void recover(ReplicaMetadata replica, RestoreSourceReplica seed) throws StorageException {
         try (LogStore log = storage.openLog(replica.key())) {
             LogStore.Recovered found = log.recover(0);
             if (found.hardState().term() > seed.term()) {
@@ -272,7 +272,7 @@ public final class SharedReplicaFiles {
         return directory.usableBytes();
     }
 
-    public VerifiedDigestIndexFile agreementsOf(long key) {
-        return VerifiedDigestIndexFile.ofReplica(disk, storage.directoryOf(key));
+    public VerifiedLogRangeFile agreementsOf(long key) {
+        return VerifiedLogRangeFile.ofReplica(disk, storage.directoryOf(key));
     }
 }

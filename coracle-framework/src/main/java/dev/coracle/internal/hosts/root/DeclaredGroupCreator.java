@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.member.MemberResources;
@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * groups with a replica count. Thread-safe.
  */
 public final class DeclaredGroupCreator {
-    private final CommandSender<CatalogueCommand, String> commands;
+    private final CommandSender<GroupCatalogueCommand, String> commands;
     private final SupportedGroupTypesQuery types;
-    private final AssignedGroupCreationPlanner assignments;
+    private final InitialReplicaPlacementPlanner assignments;
     private final MemberResources resources;
 
     /**
@@ -32,12 +32,12 @@ public final class DeclaredGroupCreator {
     private final List<GroupDeclarationProposer> declarers = new CopyOnWriteArrayList<>();
 
     /** The latest catalogue state, or null during log replay. Used only on the root group's worker. */
-    private @Nullable CatalogueState state;
+    private @Nullable GroupCatalogueState state;
 
     DeclaredGroupCreator(
-            CommandSender<CatalogueCommand, String> commands,
+            CommandSender<GroupCatalogueCommand, String> commands,
             SupportedGroupTypesQuery types,
-            AssignedGroupCreationPlanner assignments,
+            InitialReplicaPlacementPlanner assignments,
             MemberResources resources,
             long seed) {
         this.commands = commands;
@@ -70,7 +70,7 @@ public final class DeclaredGroupCreator {
 
     private CompletableFuture<String> declare(List<GroupDeclaration> declarations, GroupCreationPlanner drafter) {
         GroupDeclarationProposer declarer = new GroupDeclarationProposer(
-                new CatalogueCommand.Declare(declarations, seed),
+                new GroupCatalogueCommand.Declare(declarations, seed),
                 commands,
                 drafter,
                 resources.worker,
@@ -106,7 +106,7 @@ public final class DeclaredGroupCreator {
      * Notifies the pending group declarations of a new state of the catalogue of groups. Called after the host has
      * itself processed that state.
      */
-    void onState(CatalogueState current) {
+    void onState(GroupCatalogueState current) {
         state = current;
         declarers.forEach(declarer -> declarer.onState(current));
     }

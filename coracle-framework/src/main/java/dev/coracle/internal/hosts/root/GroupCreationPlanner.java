@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -23,11 +23,14 @@ interface GroupCreationPlanner {
      * @param needsHosts whether the groups do not fit on the current hosts
      */
     record Draft(
-            @Nullable CatalogueCommand command, Map<String, List<Long>> lacking, String reason, boolean needsHosts) {}
+            @Nullable GroupCatalogueCommand command,
+            Map<String, List<Long>> lacking,
+            String reason,
+            boolean needsHosts) {}
 
     /**
      * Plans the creation of the groups in {@code missing}, which are declared but do not exist yet. Passes the result
      * to {@code next} on the root group's worker thread.
      */
-    void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next);
+    void draft(GroupCatalogueState state, GroupCatalogueCommand.Declare missing, Consumer<Draft> next);
 }

@@ -4,9 +4,9 @@ import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.settings.MemberTiming;
@@ -28,8 +28,8 @@ final class GroupDeclarationProposer {
      */
     private static final int MAX_PAUSE = 8;
 
-    private final CatalogueCommand.Declare command;
-    private final CommandSender<CatalogueCommand, String> commands;
+    private final GroupCatalogueCommand.Declare command;
+    private final CommandSender<GroupCatalogueCommand, String> commands;
     private final GroupCreationPlanner drafter;
     private final World.Worker worker;
     private final MemberTiming timing;
@@ -41,7 +41,7 @@ final class GroupDeclarationProposer {
      */
     private final CompletableFuture<VoidResult> blocked = new CompletableFuture<>();
 
-    private CatalogueState state = CatalogueState.EMPTY;
+    private GroupCatalogueState state = GroupCatalogueState.EMPTY;
 
     /** Whether the other hosts are being queried, or a proposal is in flight. */
     private boolean busy;
@@ -56,8 +56,8 @@ final class GroupDeclarationProposer {
     private volatile Map<String, List<Long>> lacking = Map.of();
 
     GroupDeclarationProposer(
-            CatalogueCommand.Declare command,
-            CommandSender<CatalogueCommand, String> commands,
+            GroupCatalogueCommand.Declare command,
+            CommandSender<GroupCatalogueCommand, String> commands,
             GroupCreationPlanner drafter,
             World.Worker worker,
             MemberTiming timing) {
@@ -92,7 +92,7 @@ final class GroupDeclarationProposer {
         return waits.isEmpty() ? List.of("not all declared groups exist yet: " + reason) : waits;
     }
 
-    void onState(CatalogueState current) {
+    void onState(GroupCatalogueState current) {
         state = current;
         for (GroupDeclaration declared : command.declarations()) {
             String conflict = state.conflict(declared);
@@ -116,20 +116,22 @@ final class GroupDeclarationProposer {
         if (!busy && !outcome.isDone() && !state.hosts().isEmpty()) {
             busy = true;
             round++;
-            CatalogueState asked = state;
+            GroupCatalogueState asked = state;
             drafter.draft(
-                    asked, new CatalogueCommand.Declare(missing(), command.seed()), draft -> onDraft(asked, draft));
+                    asked,
+                    new GroupCatalogueCommand.Declare(missing(), command.seed()),
+                    draft -> onDraft(asked, draft));
         }
     }
 
-    private void onDraft(CatalogueState asked, GroupCreationPlanner.Draft draft) {
+    private void onDraft(GroupCatalogueState asked, GroupCreationPlanner.Draft draft) {
         if (outcome.isDone() || !asked.hosts().equals(state.hosts()) || asked.nextGroup() != state.nextGroup()) {
             busy = false;
             beginRound();
             return;
         }
         lacking = draft.lacking();
-        CatalogueCommand possible = draft.command();
+        GroupCatalogueCommand possible = draft.command();
         if (possible != null) {
             commands.proposeOwn(
                     possible,

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.members.HostedMembershipPolicy;
@@ -15,8 +15,8 @@ import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.member.GroupEngine;
 import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.request.LeaderMembershipPolicy;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ public final class HostPlacementServices {
     private final ReplicaMoveCoordinator mover;
     private final MoveRequestHandler requests;
     private final HostPlacementInfoCollector survey;
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final Supplier<Membership> hosts;
     private final ReplacedHostRemover succession;
     private final HostReplacementGuard joinGuard;
@@ -58,7 +58,7 @@ public final class HostPlacementServices {
      * The last catalogue state that this host has processed. It is null while the root group is still replaying its log
      * at startup. Used only on the root group's worker.
      */
-    private @Nullable CatalogueState state;
+    private @Nullable GroupCatalogueState state;
 
     /**
      * Creates the components that manage the placement of replicas on one host.
@@ -71,7 +71,7 @@ public final class HostPlacementServices {
      */
     public HostPlacementServices(
             GroupCatalogue catalogue,
-            GroupEngine<CatalogueCommand, String, ?> root,
+            GroupEngine<GroupCatalogueCommand, String, ?> root,
             MemberResources resources,
             Map<String, Integer> replicas,
             boolean usesZones,
@@ -81,7 +81,7 @@ public final class HostPlacementServices {
         this.catalogue = catalogue;
         this.root = root.node();
         this.resources = resources;
-        CommandSender<CatalogueCommand, String> commands = root.commands();
+        CommandSender<GroupCatalogueCommand, String> commands = root.commands();
         reports = new ReplicaChangeReporter(root.route(), resources.worker, resources.timing);
         long id = this.root.id();
         SupportedGroupTypesQuery types = new SupportedGroupTypesQuery(
@@ -100,7 +100,7 @@ public final class HostPlacementServices {
                 context.caller(),
                 resources.worker,
                 resources.timing);
-        editor = new CatalogueEditor(
+        editor = new GroupCatalogueUpdater(
                 catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
         mover = new ReplicaMoveCoordinator(
                 catalogue::state,
@@ -120,7 +120,7 @@ public final class HostPlacementServices {
         declarers = new DeclaredGroupCreator(
                 commands,
                 types,
-                new AssignedGroupCreationPlanner(survey, replicas),
+                new InitialReplicaPlacementPlanner(survey, replicas),
                 resources,
                 context.random().nextLong());
         balancer = new LeaderBalancer(id, catalogue, hosts, protocols, context, resources.timing);
@@ -131,12 +131,12 @@ public final class HostPlacementServices {
      *
      * @param host receives each new catalogue state on the root group's worker, and starts and drops replicas
      *     accordingly. It must use only the state that it receives, and must not read the catalogue itself (see
-     *     {@link CatalogueUpdatePublisher})
+     *     {@link GroupCatalogueChangeNotifier})
      */
-    public void start(Consumer<CatalogueState> host) {
-        new CatalogueUpdatePublisher(catalogue, resources.worker, current -> {
+    public void start(Consumer<GroupCatalogueState> host) {
+        new GroupCatalogueChangeNotifier(catalogue, resources.worker, current -> {
                     boolean isUrgent = state == null || concernsMoves(state, current);
-                    CatalogueState last = state;
+                    GroupCatalogueState last = state;
                     state = current;
                     host.accept(current);
                     protocols.forEach(this::update);
@@ -147,23 +147,23 @@ public final class HostPlacementServices {
         resources.worker.execute(succession::watch);
     }
 
-    private static boolean concernsMoves(CatalogueState before, CatalogueState after) {
+    private static boolean concernsMoves(GroupCatalogueState before, GroupCatalogueState after) {
         return !before.hosts().equals(after.hosts())
                 || before.paused() != after.paused()
                 || after.groups().changedSince(before.groups()).stream()
                         .anyMatch(name -> before.group(name) != null && after.group(name) != null);
     }
 
-    public CatalogueEditor editor() {
+    public GroupCatalogueUpdater editor() {
         return editor;
     }
 
     /** Reports to the catalogue that this host's replica of a deleted group has stopped permanently. */
-    public void report(CatalogueCommand.Dropped.Stop drop) {
+    public void report(GroupCatalogueCommand.Dropped.Stop drop) {
         reports.add(drop);
     }
 
-    public CatalogueState catalogue() {
+    public GroupCatalogueState catalogue() {
         return catalogue.state();
     }
 
@@ -214,8 +214,7 @@ public final class HostPlacementServices {
     }
 
     private void update(HostedMembershipProtocol protocol) {
-        CatalogueGroupRecord row =
-                state == null ? null : state.group(protocol.row().name());
+        GroupMetadata row = state == null ? null : state.group(protocol.row().name());
         if (row != null && row.clusterId() == protocol.row().clusterId()) {
             protocol.onRow(row);
         }
@@ -235,7 +234,7 @@ public final class HostPlacementServices {
             for (long learner : hosts.get().configuration().learners()) {
                 // Warn only about groups that run on every host. ReplicaMoveCoordinator warns about the other groups,
                 // because it can tell a stuck replica from one that is being moved.
-                List<CatalogueGroupRecord> groups = catalogue.state().groupsOn(learner).stream()
+                List<GroupMetadata> groups = catalogue.state().groupsOn(learner).stream()
                         .filter(row -> row.assignment() == null)
                         .toList();
                 if (!groups.isEmpty()) {
@@ -257,7 +256,7 @@ public final class HostPlacementServices {
     }
 
     /** Returns the policy that a hosted group's leader applies to changes of the group's membership. */
-    public LeaderMembershipPolicy rules(CatalogueGroupRecord row) {
+    public MembershipChangePolicy rules(GroupMetadata row) {
         return new HostedMembershipPolicy(catalogue, row.name(), row.clusterId());
     }
 
@@ -266,7 +265,7 @@ public final class HostPlacementServices {
      * of catalogue changes until the replica stops.
      */
     public HostedMembershipProtocol protocol(
-            CatalogueGroupRecord row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
+            GroupMetadata row, GroupEngine<?, ?, ?> group, MemberResources groupResources) {
         HostedMembershipProtocol protocol = new HostedMembershipProtocol(
                 row,
                 group.node(),

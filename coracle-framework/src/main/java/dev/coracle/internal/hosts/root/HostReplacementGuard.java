@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.RefusalPhrase;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.MemberTable;
@@ -34,7 +34,7 @@ final class HostReplacementGuard {
 
     private record Refused(long former, String text, long atNanos) {}
 
-    private final Supplier<CatalogueState> catalogue;
+    private final Supplier<GroupCatalogueState> catalogue;
     private final Supplier<Membership> membership;
     private final ReplicaReportCollector survey;
     private final MemberTiming timing;
@@ -42,7 +42,7 @@ final class HostReplacementGuard {
     private volatile @Nullable Refused last;
 
     HostReplacementGuard(
-            Supplier<CatalogueState> catalogue,
+            Supplier<GroupCatalogueState> catalogue,
             Supplier<Membership> membership,
             ReplicaReportCollector survey,
             MemberTiming timing) {
@@ -54,7 +54,7 @@ final class HostReplacementGuard {
 
     /** Returns a future for the reason why the former host must not be removed, or the empty string if it may be. */
     CompletableFuture<String> refusal(long former, long deadlineNanos) {
-        List<CatalogueGroupRecord> rows = catalogue.get().groupsOn(former);
+        List<GroupMetadata> rows = catalogue.get().groupsOn(former);
         List<Long> others = membership.get().table().members().keySet().stream()
                 .filter(id -> id != former)
                 .toList();
@@ -63,13 +63,13 @@ final class HostReplacementGuard {
                 .thenApply(answers -> {
                     List<String> groups = rows.stream()
                             .filter(row -> decidesMajority(former, voters(row, answers), others))
-                            .map(CatalogueGroupRecord::name)
+                            .map(GroupMetadata::name)
                             .toList();
                     return groups.isEmpty() ? "" : refuse(former, groups);
                 });
     }
 
-    private static List<Long> voters(CatalogueGroupRecord row, ReplicaReportCollector.Answers answers) {
+    private static List<Long> voters(GroupMetadata row, ReplicaReportCollector.Answers answers) {
         return answers.of(row).entrySet().stream()
                 // Ignore a replica that does not list itself as a voter. It is still being moved to its host, and may
                 // know only the group's very first configuration.

@@ -3,11 +3,11 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
@@ -26,15 +26,15 @@ import java.util.function.Supplier;
 public final class MoveRequestHandler {
     private static final String CANCELLED = "an operator has cancelled it";
 
-    private final CommandSender<CatalogueCommand, String> commands;
-    private final CatalogueEditor editor;
+    private final CommandSender<GroupCatalogueCommand, String> commands;
+    private final GroupCatalogueUpdater editor;
     private final HostPlacementInfoCollector survey;
     private final ReplicaMoveMonitor watch;
     private final MemberTiming timing;
 
     MoveRequestHandler(
-            CommandSender<CatalogueCommand, String> commands,
-            CatalogueEditor editor,
+            CommandSender<GroupCatalogueCommand, String> commands,
+            GroupCatalogueUpdater editor,
             HostPlacementInfoCollector survey,
             ReplicaMoveMonitor watch) {
         this.commands = commands;
@@ -71,7 +71,7 @@ public final class MoveRequestHandler {
             if (state.paused() == paused) {
                 reply.done(VoidResult.DONE);
             } else {
-                propose(new CatalogueCommand.Pause(paused), () -> {}, reply);
+                propose(new GroupCatalogueCommand.Pause(paused), () -> {}, reply);
             }
         }));
     }
@@ -98,7 +98,7 @@ public final class MoveRequestHandler {
 
     private void rearrange(
             String group,
-            BiFunction<PlacementPlanner, CatalogueGroupRecord, Rearrange.Step> decision,
+            BiFunction<PlacementPlanner, GroupMetadata, Rearrange.Step> decision,
             String reason,
             Reply<VoidResult> reply) {
         BiConsumer<PlacementPlanner, HostPlacementInfoSet> decide = (planner, answers) -> {
@@ -120,7 +120,9 @@ public final class MoveRequestHandler {
      * {@code decide} throws an exception, the operator's request is refused.
      */
     private void plan(
-            Supplier<CatalogueState> state, Reply<?> reply, BiConsumer<PlacementPlanner, HostPlacementInfoSet> decide) {
+            Supplier<GroupCatalogueState> state,
+            Reply<?> reply,
+            BiConsumer<PlacementPlanner, HostPlacementInfoSet> decide) {
         long retryNanos = Math.min(2 * timing.electionNanos(), timing.requestNanos() / 4);
         plan(state, false, timing.nanoTime() + retryNanos, reply, decide);
     }
@@ -131,7 +133,7 @@ public final class MoveRequestHandler {
      * estimated size, so a retry can succeed after the hosts have taken snapshots.
      */
     private void plan(
-            Supplier<CatalogueState> state,
+            Supplier<GroupCatalogueState> state,
             boolean refine,
             long retryUntilNanos,
             Reply<?> reply,
@@ -150,7 +152,7 @@ public final class MoveRequestHandler {
         });
     }
 
-    private void propose(CatalogueCommand command, Runnable onAccepted, Reply<VoidResult> reply) {
+    private void propose(GroupCatalogueCommand command, Runnable onAccepted, Reply<VoidResult> reply) {
         commands.proposeOwn(command, ReplyCallbacks.onDone(reply, result -> {
             if (result.equals(GroupCatalogue.ACCEPTED)) {
                 onAccepted.run();

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
@@ -24,7 +24,7 @@ final class PlacementLogger {
      * on the host that proposed the change, because only that host knows the reason.
      */
     static void onStep(Rearrange.Step step, HostPlacementInfoSet answers, String reason) {
-        CatalogueGroupRecord row = step.expected();
+        GroupMetadata row = step.expected();
         List<Long> hosts = step.layout().hosts();
         long target = step.layout().assignment().target();
         if (target == 0 && row.target() != 0) {
@@ -49,7 +49,7 @@ final class PlacementLogger {
      * group's leader calls this for each changed catalogue record. The creation or deletion of a set of shards is
      * logged only once, for the first shard.
      */
-    static void onChange(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row, Duration ageOfMove) {
+    static void onChange(@Nullable GroupMetadata old, @Nullable GroupMetadata row, Duration ageOfMove) {
         if (old != null && (row == null || row.id() != old.id()) && isFirst(old)) {
             LOG.info("{}: deleted on request", nameOfSet(old));
         }
@@ -76,11 +76,11 @@ final class PlacementLogger {
         }
     }
 
-    private static boolean isFirst(CatalogueGroupRecord row) {
+    private static boolean isFirst(GroupMetadata row) {
         return GroupNames.numberOf(row.name()) == 0;
     }
 
-    private static String nameOfSet(CatalogueGroupRecord row) {
+    private static String nameOfSet(GroupMetadata row) {
         String set = GroupNames.setOf(row.name());
         return (set.equals(row.name()) ? "group" : "shards") + " \"" + set + '"';
     }

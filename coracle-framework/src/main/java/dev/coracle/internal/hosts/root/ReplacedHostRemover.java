@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
@@ -23,7 +23,7 @@ final class ReplacedHostRemover {
     private final long host;
     private final long replaced;
     private final Supplier<Membership> membership;
-    private final Supplier<CatalogueState> catalogue;
+    private final Supplier<GroupCatalogueState> catalogue;
     private final LeaderRequestRouter root;
     private final World.Worker worker;
     private final MemberTiming timing;
@@ -38,7 +38,7 @@ final class ReplacedHostRemover {
             long host,
             long replaced,
             Supplier<Membership> membership,
-            Supplier<CatalogueState> catalogue,
+            Supplier<GroupCatalogueState> catalogue,
             LeaderRequestRouter root,
             World.Worker worker,
             MemberTiming timing) {

@@ -2,8 +2,8 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -104,12 +104,12 @@ public final class ReplacementHostReadinessGate {
     }
 
     private void judge(ReplicaReportCollector.Answers answers) {
-        CatalogueState state = placement.catalogue();
+        GroupCatalogueState state = placement.catalogue();
         List<Long> remaining = remainingHosts();
         long nowNanos = resources.timing.nanoTime();
         Map<Long, Long> stuck = new HashMap<>();
-        List<CatalogueGroupRecord> awaited = new ArrayList<>();
-        for (CatalogueGroupRecord row : state.groups().values()) {
+        List<GroupMetadata> awaited = new ArrayList<>();
+        for (GroupMetadata row : state.groups().values()) {
             Map<Long, ReplicaReport> reports = answers.of(row);
             if (!isWhole(row, reports, remaining, state.hosts().size())) {
                 if (!hasWorkingLeader(reports)
@@ -130,7 +130,7 @@ public final class ReplacementHostReadinessGate {
     }
 
     private static boolean isWhole(
-            CatalogueGroupRecord row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
+            GroupMetadata row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
         // The catalogue keeps listing a lost host for a group until the group has completely removed that host's
         // replica. So if no lost host is listed, the group's Raft configuration does not depend on one, even if it is a
         // joint configuration.
@@ -167,8 +167,8 @@ public final class ReplacementHostReadinessGate {
                         && !WarningClassifier.hangs(each.getValue().status().warnings()));
     }
 
-    private void explain(List<CatalogueGroupRecord> awaited) {
-        CatalogueGroupRecord row =
+    private void explain(List<GroupMetadata> awaited) {
+        GroupMetadata row =
                 awaited.stream().filter(each -> each.target() != 0).findFirst().orElse(awaited.get(0));
         String name = '"' + row.name() + '"';
         // Do not change the prefix of this message. The `can-stop` command recognizes the prefix, and then checks each

@@ -4,12 +4,12 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueCommand.Dropped;
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
@@ -49,11 +49,11 @@ public final class ReplicaMoveCoordinator {
 
     private static final int MAX_WARNINGS = 3;
 
-    private final Supplier<CatalogueState> catalogue;
+    private final Supplier<GroupCatalogueState> catalogue;
     private final RaftNodeHolder root;
-    private final CommandSender<CatalogueCommand, String> commands;
+    private final CommandSender<GroupCatalogueCommand, String> commands;
     private final HostPlacementInfoCollector survey;
-    private final CatalogueEditor editor;
+    private final GroupCatalogueUpdater editor;
     private final Supplier<Membership> hosts;
     private final World.Worker worker;
     private final MemberTiming timing;
@@ -87,11 +87,11 @@ public final class ReplicaMoveCoordinator {
     private volatile List<String> warnings = List.of();
 
     ReplicaMoveCoordinator(
-            Supplier<CatalogueState> catalogue,
+            Supplier<GroupCatalogueState> catalogue,
             RaftNodeHolder root,
-            CommandSender<CatalogueCommand, String> commands,
+            CommandSender<GroupCatalogueCommand, String> commands,
             HostPlacementInfoCollector survey,
-            CatalogueEditor editor,
+            GroupCatalogueUpdater editor,
             Supplier<Membership> hosts,
             World.Worker worker,
             MemberTiming timing,
@@ -120,10 +120,10 @@ public final class ReplicaMoveCoordinator {
      * @param last the previous state, or null if {@code state} is the first one
      * @param isUrgent whether to plan immediately; false if the only changes are created or deleted groups
      */
-    void onState(@Nullable CatalogueState last, CatalogueState state, boolean isUrgent) {
-        CatalogueState before = Objects.requireNonNullElse(last, CatalogueState.EMPTY);
+    void onState(@Nullable GroupCatalogueState last, GroupCatalogueState state, boolean isUrgent) {
+        GroupCatalogueState before = Objects.requireNonNullElse(last, GroupCatalogueState.EMPTY);
         for (String name : state.groups().changedSince(before.groups())) {
-            CatalogueGroupRecord old = before.group(name);
+            GroupMetadata old = before.group(name);
             if (last != null && root.leader() == root.id()) {
                 PlacementLogger.onChange(old, state.group(name), old == null ? Duration.ZERO : watch.ageOf(old));
             }
@@ -158,7 +158,7 @@ public final class ReplicaMoveCoordinator {
 
     private void plan(HostPlacementInfoSet answers) {
         try {
-            CatalogueState state = catalogue.get();
+            GroupCatalogueState state = catalogue.get();
             begin(overview(state, answers, watch.judge(state, answers)));
         } catch (RuntimeException e) {
             // Report an exception from the planner as a warning, instead of letting it stop this host. The next leader
@@ -210,7 +210,7 @@ public final class ReplicaMoveCoordinator {
      * Creates "replica has stopped" reports on behalf of hosts that have been removed from the cluster. The deletion of
      * a group waits for such a report from each of the group's hosts, and a removed host would never send one.
      */
-    private List<Dropped.Stop> orphans(CatalogueState state) {
+    private List<Dropped.Stop> orphans(GroupCatalogueState state) {
         Set<Long> members = hosts.get().table().members().keySet();
         return state.deletions().pending().values().stream()
                 .flatMap(deletion -> deletion.awaited().stream()
@@ -228,7 +228,7 @@ public final class ReplicaMoveCoordinator {
         worker.execute(() -> {
             for (Rearrange.Step step : overview.plan().due()) {
                 String name = step.expected().name();
-                CatalogueGroupRecord row = catalogue.get().group(name);
+                GroupMetadata row = catalogue.get().group(name);
                 if (tookAll
                         || (row != null && row.hosts(false).equals(step.layout().hosts()))) {
                     PlacementLogger.onStep(
@@ -257,7 +257,7 @@ public final class ReplicaMoveCoordinator {
     }
 
     private static PlacementStatusBuilder overview(
-            CatalogueState state, HostPlacementInfoSet answers, Map<Long, String> failed) {
+            GroupCatalogueState state, HostPlacementInfoSet answers, Map<Long, String> failed) {
         return new PlacementStatusBuilder(state, answers, new PlacementPlanner(state, answers).plan(failed));
     }
 

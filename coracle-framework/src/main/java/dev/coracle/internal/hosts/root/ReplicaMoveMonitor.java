@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts.root;
 
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.planner.FailedReplicaMove;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
@@ -46,7 +46,7 @@ final class ReplicaMoveMonitor {
     private static final int MAX_REASON_CHARS = 500;
 
     private static final class Move {
-        final CatalogueReplicaRecord target;
+        final ReplicaMetadata target;
         final long beganNanos;
         long untroubledNanos;
         long advancedNanos;
@@ -56,7 +56,7 @@ final class ReplicaMoveMonitor {
         @Nullable
         String failure;
 
-        Move(CatalogueReplicaRecord target, long nowNanos) {
+        Move(ReplicaMetadata target, long nowNanos) {
             this.target = target;
             beganNanos = nowNanos;
             untroubledNanos = nowNanos;
@@ -89,14 +89,14 @@ final class ReplicaMoveMonitor {
      * Starts or stops monitoring a group's replica move when the group's catalogue record changes from {@code old} to
      * {@code row}. Called on every host.
      */
-    synchronized void onChange(@Nullable CatalogueGroupRecord old, @Nullable CatalogueGroupRecord row) {
+    synchronized void onChange(@Nullable GroupMetadata old, @Nullable GroupMetadata row) {
         long nowNanos = nanoTime.getAsLong();
         if (old != null && (row == null || row.id() != old.id())) {
             moves.remove(old.id());
             remembered.removeIf(each -> each.group() == old.id());
         }
         if (row != null) {
-            CatalogueReplicaRecord target = row.replicaOn(row.target());
+            ReplicaMetadata target = row.replicaOn(row.target());
             Move last = moves.remove(row.id());
             if (target != null) {
                 moves.put(row.id(), last != null && last.target.equals(target) ? last : new Move(target, nowNanos));
@@ -107,7 +107,7 @@ final class ReplicaMoveMonitor {
         }
     }
 
-    synchronized Duration ageOf(CatalogueGroupRecord row) {
+    synchronized Duration ageOf(GroupMetadata row) {
         Move move = moves.get(row.id());
         return move == null ? Duration.ZERO : Duration.ofNanos(nanoTime.getAsLong() - move.beganNanos);
     }
@@ -129,10 +129,10 @@ final class ReplicaMoveMonitor {
      * Returns the replica moves that have failed and must be reverted, as a map from group ID to the reason for the
      * failure. The root group's leader calls this method each time it plans moves.
      */
-    synchronized Map<Long, String> judge(CatalogueState state, HostPlacementInfoSet answers) {
-        Map<CatalogueGroupRecord, Move> moving = new LinkedHashMap<>();
+    synchronized Map<Long, String> judge(GroupCatalogueState state, HostPlacementInfoSet answers) {
+        Map<GroupMetadata, Move> moving = new LinkedHashMap<>();
         Set<Long> busyHosts = new HashSet<>();
-        for (CatalogueGroupRecord row : state.groups().values()) {
+        for (GroupMetadata row : state.groups().values()) {
             Move move = moves.get(row.id());
             if (move != null && move.target.equals(row.replicaOn(row.target()))) {
                 moving.put(row, move);
@@ -166,7 +166,7 @@ final class ReplicaMoveMonitor {
     }
 
     private @Nullable String failureOf(
-            CatalogueGroupRecord row, Move move, HostPlacementInfoSet answers, Set<Long> busyHosts) {
+            GroupMetadata row, Move move, HostPlacementInfoSet answers, Set<Long> busyHosts) {
         long nowNanos = nanoTime.getAsLong();
         long patienceNanos = PATIENCE_TIMEOUTS * electionNanos;
         HostResourceReport.Arrival arrival = answers.arrivalOf(row);
@@ -201,7 +201,7 @@ final class ReplicaMoveMonitor {
     }
 
     /** Records a move that an operator has canceled, so that the planner does not start it again soon. */
-    synchronized void onCancel(CatalogueGroupRecord row, String reason) {
+    synchronized void onCancel(GroupMetadata row, String reason) {
         remember(row, reason, MAX_BARRED_TIMEOUTS);
     }
 
@@ -213,7 +213,7 @@ final class ReplicaMoveMonitor {
                 .toList();
     }
 
-    private int failuresOf(CatalogueGroupRecord row) {
+    private int failuresOf(GroupMetadata row) {
         return remembered.stream()
                 .filter(each -> each.group() == row.id())
                 .mapToInt(Remembered::count)
@@ -221,7 +221,7 @@ final class ReplicaMoveMonitor {
                 .orElse(0);
     }
 
-    private void remember(CatalogueGroupRecord row, String reason, long timeouts) {
+    private void remember(GroupMetadata row, String reason, long timeouts) {
         int count = failuresOf(row) + 1;
         remembered.removeIf(each -> each.group() == row.id() && each.host() == row.target());
         if (remembered.size() == MAX_REMEMBERED) {

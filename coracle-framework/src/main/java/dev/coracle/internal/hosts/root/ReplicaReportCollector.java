@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.ReplicaReport;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,7 +33,7 @@ public record ReplicaReportCollector(
     public record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {
 
         /** Returns the reports for one group, by host ID. */
-        public Map<Long, ReplicaReport> of(CatalogueGroupRecord row) {
+        public Map<Long, ReplicaReport> of(GroupMetadata row) {
             Map<Long, ReplicaReport> found = new TreeMap<>();
             hosts.forEach((id, reports) ->
                     Optional.ofNullable(reports.get(row.clusterId())).ifPresent(report -> found.put(id, report)));
@@ -53,8 +53,8 @@ public record ReplicaReportCollector(
     private CompletableFuture<List<ReplicaReport>> ask(long id, Duration timeout) {
         return id == host
                 ? own.apply(timing.nanoTime() + timeout.toNanos())
-                : HostStatusCall.ask(caller, 0, id, Objects.requireNonNullElse(contacts.addressOf(id), ""), timeout)
-                        .thenApply(HostStatusCall.Content::replicas);
+                : HostStatusRpc.ask(caller, 0, id, Objects.requireNonNullElse(contacts.addressOf(id), ""), timeout)
+                        .thenApply(HostStatusRpc.Content::replicas);
     }
 
     private static Map<Long, ReplicaReport> byClusterId(List<ReplicaReport> reports) {

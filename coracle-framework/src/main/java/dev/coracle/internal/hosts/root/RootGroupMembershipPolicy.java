@@ -3,11 +3,11 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.membership.NativeMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -61,15 +61,15 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
     @Override
     public @Nullable String additionRefusal(long id, String address, Membership members) {
         int hosts = members.table().members().size();
-        if (hosts >= CatalogueState.MAX_HOSTS
+        if (hosts >= GroupCatalogueState.MAX_HOSTS
                 && !members.configuration().contains(id)
                 && catalogue.state().hasAssignments()) {
-            return "hosts: the cluster has " + hosts + ", and groups are placed on at most " + CatalogueState.MAX_HOSTS
-                    + "; remove one first";
+            return "hosts: the cluster has " + hosts + ", and groups are placed on at most "
+                    + GroupCatalogueState.MAX_HOSTS + "; remove one first";
         }
-        return id == CatalogueReplicaRecord.hostOf(id)
+        return id == ReplicaMetadata.hostOf(id)
                 ? super.additionRefusal(id, address, members)
-                : "id: " + Long.toUnsignedString(id) + " must be at most " + CatalogueReplicaRecord.MAX_HOST_ID
+                : "id: " + Long.toUnsignedString(id) + " must be at most " + ReplicaMetadata.MAX_HOST_ID
                         + " for a host";
     }
 
@@ -90,9 +90,9 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
 
     @Override
     public @Nullable String releaseRefusal(List<Long> ids, List<Long> remainingVoters) {
-        CatalogueState state = catalogue.state();
+        GroupCatalogueState state = catalogue.state();
         for (long id : ids) {
-            for (CatalogueGroupRecord row : state.groupsOn(id)) {
+            for (GroupMetadata row : state.groupsOn(id)) {
                 ReplicaAssignment assignment = row.assignment();
                 if (assignment != null && assignment.replicas() > remainingVoters.size()) {
                     return "\"" + row.name() + "\" needs " + assignment.replicas() + " hosts, and without "
@@ -142,7 +142,7 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
 
         @Override
         public void run() {
-            CatalogueState state = catalogue.state();
+            GroupCatalogueState state = catalogue.state();
             for (long host : hosts) {
                 if (state.hosts().contains(host) && maybeEnd()) {
                     reply.failed(ReplyCallbacks.refused(
@@ -155,9 +155,9 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
         }
 
         void expire(Failure.Kind kind) {
-            CatalogueState state = catalogue.state();
+            GroupCatalogueState state = catalogue.state();
             for (long host : hosts) {
-                List<CatalogueGroupRecord> groups = state.groupsOn(host);
+                List<GroupMetadata> groups = state.groupsOn(host);
                 if (!groups.isEmpty() && maybeEnd()) {
                     reply.failed(ReplyCallbacks.failure(kind, stillNeeded(host, groups)));
                 }
@@ -171,18 +171,16 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
         }
     }
 
-    private static String stillNeeded(long host, List<CatalogueGroupRecord> groups) {
+    private static String stillNeeded(long host, List<GroupMetadata> groups) {
         return notReleased(host, groups)
                 + ". Keep it running, and repeat the request; `cluster placement` shows the moves. If a group cannot do without that replica,"
                 + " repair its other replicas or add a host; or promote " + MemberIds.nameOf(host) + " to keep it."
                 + " If its files are gone, remove it as lost";
     }
 
-    static String notReleased(long host, List<CatalogueGroupRecord> groups) {
-        String names = groups.stream()
-                .limit(MAX_NAMED_GROUPS)
-                .map(CatalogueGroupRecord::name)
-                .collect(Collectors.joining(", "));
+    static String notReleased(long host, List<GroupMetadata> groups) {
+        String names =
+                groups.stream().limit(MAX_NAMED_GROUPS).map(GroupMetadata::name).collect(Collectors.joining(", "));
         String more = groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "";
         return MemberIds.nameOf(host) + " is a learner now, but these groups " + Phrase.STILL_DRAINING.words()
                 + " their replicas there yet: " + names + more;

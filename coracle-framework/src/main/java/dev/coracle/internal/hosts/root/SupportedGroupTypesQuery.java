@@ -3,12 +3,12 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.Caller;
 import dev.coracle.GroupStatus;
 import dev.coracle.World;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.status.HostStatusCall;
+import dev.coracle.internal.status.HostStatusRpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -67,14 +67,14 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     }
 
     @Override
-    public void draft(CatalogueState state, CatalogueCommand.Declare missing, Consumer<Draft> next) {
+    public void draft(GroupCatalogueState state, GroupCatalogueCommand.Declare missing, Consumer<Draft> next) {
         Set<String> types = missing.declarations().stream()
                 .map(declared -> declared.traits().type())
                 .collect(Collectors.toSet());
         var unused = ask(state.hosts(), types).thenAccept(answers -> next.accept(draft(missing, answers)));
     }
 
-    private static Draft draft(CatalogueCommand.Declare missing, Answers answers) {
+    private static Draft draft(GroupCatalogueCommand.Declare missing, Answers answers) {
         List<GroupDeclaration> possible = new ArrayList<>();
         Map<String, List<Long>> lacking = new TreeMap<>();
         for (GroupDeclaration declared : missing.declarations()) {
@@ -86,7 +86,7 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
             }
         }
         return new Draft(
-                possible.isEmpty() ? null : new CatalogueCommand.Declare(possible, missing.seed()),
+                possible.isEmpty() ? null : new GroupCatalogueCommand.Declare(possible, missing.seed()),
                 lacking,
                 "too few hosts answer",
                 false);
@@ -121,7 +121,7 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     }
 
     private CompletableFuture<Set<String>> typesOf(long voter) {
-        return HostStatusCall.ask(caller, 0, voter, Objects.requireNonNullElse(contacts.addressOf(voter), ""), timeout)
+        return HostStatusRpc.ask(caller, 0, voter, Objects.requireNonNullElse(contacts.addressOf(voter), ""), timeout)
                 .thenApply(reply -> reply.status().groups().stream()
                         .filter(group -> provesType(group))
                         .map(GroupStatus::type)

@@ -9,15 +9,15 @@ import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Recipient;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueState;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
-import dev.coracle.internal.effects.state.EffectEntryApplier;
-import dev.coracle.internal.effects.state.EffectLogEntry;
 import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.RecipientNameBinding;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Reply;
@@ -45,7 +45,7 @@ class LaggingLeaderTest {
             });
     private final GroupCatalogue catalogue = new GroupCatalogue();
     private final List<Object> outcomes = new ArrayList<>();
-    private EffectEntryApplier<String, Long> rules = newRules();
+    private OutboxAndTimerEntryApplier<String, Long> rules = newRules();
     private RecipientNameBinding binding;
     private long index;
 
@@ -56,12 +56,12 @@ class LaggingLeaderTest {
         }
 
         @Override
-        public CatalogueState catalogue() {
+        public GroupCatalogueState catalogue() {
             return catalogue.state();
         }
 
         @Override
-        public void catchUp(Reply<CatalogueState> reply) {
+        public void catchUp(Reply<GroupCatalogueState> reply) {
             reply.failed(ReplyCallbacks.refused("no majority"));
         }
 
@@ -79,11 +79,11 @@ class LaggingLeaderTest {
     @BeforeEach
     void sendToB() {
         catalogue.follow(new ConfState(List.of(1L), List.of(), List.of(), List.of(), false));
-        catalogue.apply(new CatalogueCommand.Declare(
+        catalogue.apply(new GroupCatalogueCommand.Declare(
                 List.of(new GroupDeclaration("b", 0, new ImmutableGroupProperties("type", "", false), 0)), 7));
         binding = new RecipientNameBinding(CLUSTER, catalogue.state().first("b").id(), CLUSTER);
-        log(new EffectLogEntry.Begin(1, "a", true, CLUSTER));
-        log(new EffectLogEntry.Bind("b", 0, binding));
+        log(new OutboxAndTimerLogEntry.Begin(1, "a", true, CLUSTER));
+        log(new OutboxAndTimerLogEntry.Bind("b", 0, binding));
         rules.run(machine, "first", nextEntry());
         rules.afterEntry(index);
     }
@@ -92,7 +92,7 @@ class LaggingLeaderTest {
     @ValueSource(booleans = {false, true})
     void itDoesNotBindAGroupAgainWhoseMessagesWereReturned(boolean afterSnapshot) throws IOException {
         bind();
-        log(new EffectLogEntry.Abandon("b", binding, EffectId.NONE));
+        log(new OutboxAndTimerLogEntry.Abandon("b", binding, EffectId.NONE));
         if (afterSnapshot) {
             ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
             rules.pin().writeTo(snapshot);
@@ -107,7 +107,7 @@ class LaggingLeaderTest {
                         rules.state()
                                 .batchAfter(new OutboxAddress(OutboxAddress.Kind.UNRESOLVED, "b"), EffectId.NONE, 1),
                         noted());
-        log(new EffectLogEntry.Bind("b", 0, new RecipientNameBinding(CLUSTER, binding.group() + 1, CLUSTER)));
+        log(new OutboxAndTimerLogEntry.Bind("b", 0, new RecipientNameBinding(CLUSTER, binding.group() + 1, CLUSTER)));
         bind();
 
         assertThat(outcomes).containsExactly("bound", "no majority", "no majority", "no majority");
@@ -115,17 +115,17 @@ class LaggingLeaderTest {
 
     @Test
     void itGivesAReceiptWithoutWaitingForLaterEntries() {
-        EffectQueryTask<DeliveryReceipt> task = EffectQueryTask.receiptFor("a", 5, index);
+        OutboxAndTimerQueryTask<DeliveryReceipt> task = OutboxAndTimerQueryTask.receiptFor("a", 5, index);
 
-        new EffectQueryTask<>(task.question(), task.name(), task.id(), rules.state()).perform(null, 0, noted());
+        new OutboxAndTimerQueryTask<>(task.question(), task.name(), task.id(), rules.state()).perform(null, 0, noted());
 
         assertThat(outcomes).containsExactly(DeliveryReceipt.NONE);
         assertThat(rules.state().ifApplied(index + 1, () -> "too early")).isNull();
     }
 
-    private EffectEntryApplier<String, Long> newRules() {
-        EffectEntryApplier<String, Long> fresh =
-                new EffectEntryApplier<>(new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64()));
+    private OutboxAndTimerEntryApplier<String, Long> newRules() {
+        OutboxAndTimerEntryApplier<String, Long> fresh =
+                new OutboxAndTimerEntryApplier<>(new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64()));
         fresh.onEntry(1);
         return fresh;
     }
@@ -134,7 +134,7 @@ class LaggingLeaderTest {
         return EntryInfo.of(++index, Instant.EPOCH);
     }
 
-    private void log(EffectLogEntry entry) {
+    private void log(OutboxAndTimerLogEntry entry) {
         rules.apply(nextEntry(), entry.encode(), null);
         rules.afterEntry(index);
     }

@@ -6,7 +6,7 @@ import dev.coracle.Codec;
 import dev.coracle.Heap;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.state.EffectState;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.settings.MemberConfiguration;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 class ProposalThrottleTest {
     @Test
     void commandsGoOnAfterAnErrorWhileAnErrorIsReported() {
-        EffectMemoryLimits limits = new EffectMemoryLimits(
-                new EffectState(), new MemberConfiguration<>(Codec.int64(), Codec.int64()), Heap.UNKNOWN);
+        OutboxAndTimerMemoryLimits limits = new OutboxAndTimerMemoryLimits(
+                new OutboxAndTimerState(), new MemberConfiguration<>(Codec.int64(), Codec.int64()), Heap.UNKNOWN);
         ProposalThrottle pacer = new ProposalThrottle(limits, null, null, new MemberLogger(""));
         List<Object> results = new ArrayList<>();
 

@@ -11,9 +11,9 @@ import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.directory.VerifiedDigestIndexFile;
+import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.EffectStateHandler;
+import dev.coracle.internal.state.OutboxAndTimerStateHandler;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -32,14 +32,14 @@ class RecordedRulesTest {
     private static final Topic<String> NEWS = Topic.of("news", Codec.utf8());
 
     /** A member whose commands are "NAME MILLIS", which schedules, "-NAME", which cancels, and "NAME", which a timer applies. */
-    private static final class Member implements EffectStateHandler.Commands<Long> {
+    private static final class Member implements OutboxAndTimerStateHandler.Commands<Long> {
         final List<String> fired = new ArrayList<>();
         final ActiveValueStateMachine<String, Long, Long> machine;
-        final EffectEntryApplier<String, Long> rules;
+        final OutboxAndTimerEntryApplier<String, Long> rules;
         long index;
         long nowMillis = 1000;
 
-        Member(int version, int factor, VerifiedDigestIndexStore store) {
+        Member(int version, int factor, VerifiedLogRangeStore store) {
             machine = new ActiveValueStateMachine<>(0L, Codec.int64(), (value, command, effects) -> {
                 String[] words = command.split(" ", -1);
                 if (words.length == 2) {
@@ -56,17 +56,17 @@ class RecordedRulesTest {
             });
             var settings = new MemberConfiguration<>(machine, Codec.utf8(), Codec.int64());
             settings.applicationVersion = version;
-            rules = new EffectEntryApplier<>(settings, store);
+            rules = new OutboxAndTimerEntryApplier<>(settings, store);
             rules.onEntry(1);
-            log(new EffectLogEntry.Begin(1, "a", true, 9));
-            log(new EffectLogEntry.StartRecording());
+            log(new OutboxAndTimerLogEntry.Begin(1, "a", true, 9));
+            log(new OutboxAndTimerLogEntry.StartRecording());
         }
 
         Member(int version, int factor) {
-            this(version, factor, VerifiedDigestIndexStore.NONE);
+            this(version, factor, VerifiedLogRangeStore.NONE);
         }
 
-        Object log(EffectLogEntry entry) {
+        Object log(OutboxAndTimerLogEntry entry) {
             Object result = rules.apply(EntryInfo.of(++index, Instant.ofEpochMilli(nowMillis)), entry.encode(), this);
             rules.afterEntry(index);
             return result;
@@ -95,7 +95,7 @@ class RecordedRulesTest {
     @ParameterizedTest
     @CsvSource({"a 100, timer a at 1970-01-01T00:00:00.200Z", "plain, 1 event(s) of news"})
     void aRunningMemberOfAnyVersionReportsADifferenceAndTakesNoSnapshot(String command, String effects) {
-        EffectLogEntry.Digest recorded =
+        OutboxAndTimerLogEntry.Digest recorded =
                 new Member(2, 1).command(command).rules.state().nextDigest(2);
         for (int version : List.of(1, 2, 3)) {
             Member other = new Member(version, 2).command(command);
@@ -113,19 +113,18 @@ class RecordedRulesTest {
 
     @Test
     void aStartIsRefusedOnlyWhereTheMemberHadAgreed(@TempDir Path directory) {
-        EffectLogEntry.Digest recorded =
+        OutboxAndTimerLogEntry.Digest recorded =
                 new Member(0, 1).command("a 100").rules.state().nextDigest(0);
-        VerifiedDigestIndexStore agreed =
-                new VerifiedDigestIndexFile(World.real().disk(), directory.resolve("agreed"), 1);
+        VerifiedLogRangeStore agreed = new VerifiedLogRangeFile(World.real().disk(), directory.resolve("agreed"), 1);
         new Member(0, 1, agreed).command("a 100").log(recorded);
         Member changed = new Member(0, 2, agreed).command("a 100");
         assertThat(changed.rules.mayPin()).isFalse();
-        assertThatThrownBy(() -> changed.log(recorded)).isInstanceOf(EffectStateHandler.MismatchException.class);
-        assertThat(new VerifiedDigestIndexFile(World.real().disk(), directory.resolve("agreed"), 2).read())
-                .isEqualTo(VerifiedDigestIndexStore.Range.EMPTY);
+        assertThatThrownBy(() -> changed.log(recorded))
+                .isInstanceOf(OutboxAndTimerStateHandler.MismatchException.class);
+        assertThat(new VerifiedLogRangeFile(World.real().disk(), directory.resolve("agreed"), 2).read())
+                .isEqualTo(VerifiedLogRangeStore.Range.EMPTY);
 
-        VerifiedDigestIndexStore warned =
-                new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
+        VerifiedLogRangeStore warned = new VerifiedLogRangeFile(World.real().disk(), directory, 1);
         for (int start = 0; start < 2; start++) {
             Member follower = new Member(0, 2, warned).command("a 100");
             follower.log(recorded);
@@ -140,21 +139,19 @@ class RecordedRulesTest {
 
     @Test
     void aRecoveryKeepsOnlyARangeWithinItsLog(@TempDir Path directory) throws Exception {
-        VerifiedDigestIndexFile file =
-                VerifiedDigestIndexFile.ofReplica(World.real().disk(), directory);
-        file.replace(new VerifiedDigestIndexStore.Range(0, 9));
+        VerifiedLogRangeFile file = VerifiedLogRangeFile.ofReplica(World.real().disk(), directory);
+        file.replace(new VerifiedLogRangeStore.Range(0, 9));
         file.beforeRecovery(10);
         assertThat(file.read().last()).isEqualTo(9);
         file.beforeRecovery(8);
-        assertThat(file.read()).isEqualTo(VerifiedDigestIndexStore.Range.EMPTY);
+        assertThat(file.read()).isEqualTo(VerifiedLogRangeStore.Range.EMPTY);
     }
 
     @Test
     void aRolledBackMemberStartsAlthoughTheNewerVersionHadAgreed(@TempDir Path directory) {
-        VerifiedDigestIndexStore store =
-                new VerifiedDigestIndexFile(World.real().disk(), directory, 1);
+        VerifiedLogRangeStore store = new VerifiedLogRangeFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");
-        EffectLogEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
+        OutboxAndTimerLogEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
         upgraded.log(recorded);
 
         Member rolledBack = new Member(1, 1, store).command("a 100");
@@ -166,7 +163,7 @@ class RecordedRulesTest {
     @Test
     void theSnapshotOfAChangedApplicationKeepsItsMismatchUntilAnotherReplacesIt() throws IOException {
         Member leader = new Member(1, 1).command("a 100");
-        EffectLogEntry.Digest recorded = leader.rules.state().nextDigest(1);
+        OutboxAndTimerLogEntry.Digest recorded = leader.rules.state().nextDigest(1);
         leader.log(recorded);
 
         Member restored = new Member(1, 1);
@@ -188,7 +185,7 @@ class RecordedRulesTest {
     @Test
     void nothingIsCarriedOutBeforeItsDigest() {
         Member leader = new Member(0, 2).command("a 100").command("event");
-        EffectState state = leader.rules.state();
+        OutboxAndTimerState state = leader.rules.state();
         assertThat(state.dueTimers(1000, 9)).isEmpty();
         assertThat(state.batchAfter(OutboxAddress.ofTopic("news"), EffectId.NONE, 999))
                 .isNull();
@@ -202,8 +199,8 @@ class RecordedRulesTest {
     @Test
     void anOvertakenTimerDoesNotFire() {
         Member member = new Member(0, 1).command("a 100").command("b 200");
-        var first = new EffectLogEntry.FireTimer("ca", 3, 100, 100, 4);
-        var second = new EffectLogEntry.FireTimer("cb", 4, 200, 100, 4);
+        var first = new OutboxAndTimerLogEntry.FireTimer("ca", 3, 100, 100, 4);
+        var second = new OutboxAndTimerLogEntry.FireTimer("cb", 4, 200, 100, 4);
         assertThat(member.log(second)).as("the entry before it was lost").isEqualTo(false);
         assertThat(member.command("-a").log(first)).as("cancelled").isEqualTo(false);
         assertThat(member.command("a 50").log(first)).as("replaced").isEqualTo(false);
@@ -219,15 +216,16 @@ class RecordedRulesTest {
     @Test
     void theNamedTimerFiresWhateverItsTimeIsHere() {
         Member member = new Member(0, 1).command("a 9000").command("unknown-to-the-leader 10");
-        member.log(new EffectLogEntry.FireTimer("ca", 3, 100, 100, 4));
+        member.log(new OutboxAndTimerLogEntry.FireTimer("ca", 3, 100, 100, 4));
         assertThat(member.fired).containsExactly("a");
     }
 
     @Test
     void aClosedGroupAppliesNothingAndKeepsNoRefusal() {
         Member member = new Member(0, 1).command("a 100");
-        var keyed = new EffectLogEntry.Keyed(9000, new byte[] {1}, Codec.utf8().encode("keyed"));
-        var message = new EffectLogEntry.Receive(
+        var keyed = new OutboxAndTimerLogEntry.Keyed(
+                9000, new byte[] {1}, Codec.utf8().encode("keyed"));
+        var message = new OutboxAndTimerLogEntry.Receive(
                 0,
                 7,
                 "b",
@@ -235,10 +233,11 @@ class RecordedRulesTest {
                 new EffectId(1, 1, 0),
                 "",
                 new MessagePayload(-1, 0, "type", Codec.utf8().encode("message")).encode());
-        List<EffectLogEntry> entries = List.of(new EffectLogEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
-        member.log(new EffectLogEntry.CloseGroup(2000, 9));
+        List<OutboxAndTimerLogEntry> entries =
+                List.of(new OutboxAndTimerLogEntry.FireTimer("ca", 3, 100, 100, 3), keyed, message);
+        member.log(new OutboxAndTimerLogEntry.CloseGroup(2000, 9));
         entries.forEach(member::log);
-        assertThatThrownBy(() -> member.command("plain")).hasMessage(EffectState.CLOSED);
+        assertThatThrownBy(() -> member.command("plain")).hasMessage(OutboxAndTimerState.CLOSED);
         assertThat(member.fired).isEmpty();
         member.nowMillis = 2000;
         entries.forEach(member::log);

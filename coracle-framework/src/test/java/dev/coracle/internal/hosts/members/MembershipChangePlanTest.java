@@ -3,10 +3,10 @@ package dev.coracle.internal.hosts.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.raft.ConfState;
@@ -31,12 +31,12 @@ class MembershipChangePlanTest {
     }
 
     private MembershipChangePlan plan(ReplicaAssignment assignment, int hosts, Long... leaving) {
-        List<CatalogueReplicaRecord> replicas = LongStream.rangeClosed(1, hosts)
-                .mapToObj(id -> new CatalogueReplicaRecord(
-                        id, 100 + id, List.of(leaving).contains(id)))
+        List<ReplicaMetadata> replicas = LongStream.rangeClosed(1, hosts)
+                .mapToObj(
+                        id -> new ReplicaMetadata(id, 100 + id, List.of(leaving).contains(id)))
                 .toList();
         return MembershipChangePlan.of(
-                new CatalogueGroupRecord(
+                new GroupMetadata(
                         1,
                         "orders",
                         new ImmutableGroupProperties("counter", "", false),

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.PlacementStatus;
 import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.catalogue.CatalogueCommand;
-import dev.coracle.internal.catalogue.CatalogueCommand.Rearrange;
-import dev.coracle.internal.catalogue.CatalogueCommand.Settle;
-import dev.coracle.internal.catalogue.CatalogueGroupRecord;
-import dev.coracle.internal.catalogue.CatalogueReplicaRecord;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand.Settle;
 import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.rpc.RpcCalls;
 import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
 import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
@@ -72,14 +72,14 @@ class PlacementPlannerTest {
                 false));
     }
 
-    private Collection<CatalogueGroupRecord> rows() {
+    private Collection<GroupMetadata> rows() {
         return catalogue.state().groups().values();
     }
 
     private HostPlacementInfoSet survey() {
         Map<Long, HostPlacementInfo> profiles = new TreeMap<>();
         Set<Long> all = rows().stream()
-                .map(CatalogueGroupRecord::id)
+                .map(GroupMetadata::id)
                 .filter(id -> !leaderless.contains(id))
                 .collect(Collectors.toSet());
         zones.forEach((id, zone) -> profiles.put(
@@ -103,7 +103,7 @@ class PlacementPlannerTest {
     private HostResourceReport figures(long host) {
         Map<Long, GroupSize> sizes = catalogue.state().groupsOn(host).stream()
                 .filter(row -> row.target() != host)
-                .collect(Collectors.toMap(CatalogueGroupRecord::id, row -> new GroupSize(30 << 20, 30 << 20)));
+                .collect(Collectors.toMap(GroupMetadata::id, row -> new GroupSize(30 << 20, 30 << 20)));
         return heaps.containsKey(host)
                 ? new HostResourceReport(
                         new HostRoom(heaps.get(host) << 20, sizes.size() * 30L << 20, -1),
@@ -127,14 +127,14 @@ class PlacementPlannerTest {
         replicaCounts.put(name, replicas);
         GroupDeclaration declared =
                 new GroupDeclaration(name, shards, new ImmutableGroupProperties(name, "", false), 0);
-        CatalogueCommand.Declare declare = new CatalogueCommand.Declare(List.of(declared), 1);
+        GroupCatalogueCommand.Declare declare = new GroupCatalogueCommand.Declare(List.of(declared), 1);
         apply(
                 replicas == 0
                         ? declare
-                        : new CatalogueCommand.Place(declare, planner().place(declared, replicas)));
+                        : new GroupCatalogueCommand.Place(declare, planner().place(declared, replicas)));
     }
 
-    private void apply(CatalogueCommand command) {
+    private void apply(GroupCatalogueCommand command) {
         assertThat(catalogue.apply(command)).isEqualTo(GroupCatalogue.ACCEPTED);
     }
 
@@ -151,13 +151,13 @@ class PlacementPlannerTest {
             apply(new Rearrange(steps));
             assertThat(rows().stream()
                             .filter(row -> row.target() != 0)
-                            .collect(Collectors.groupingBy(CatalogueGroupRecord::target, Collectors.counting()))
+                            .collect(Collectors.groupingBy(GroupMetadata::target, Collectors.counting()))
                             .values())
                     .allMatch(count -> count <= 2);
         }
     }
 
-    private void complete(CatalogueGroupRecord row) {
+    private void complete(GroupMetadata row) {
         apply(new Settle(row.replicas().stream()
                 .filter(replica -> replica.leaving()
                         ? row.assignment() != null
@@ -264,7 +264,7 @@ class PlacementPlannerTest {
         follow();
         settle();
         assertThat(catalogue.state().group("orders").replicas())
-                .extracting(CatalogueReplicaRecord::host)
+                .extracting(ReplicaMetadata::host)
                 .containsExactly(2L, 3L, 4L);
 
         addHosts("");
@@ -325,7 +325,7 @@ class PlacementPlannerTest {
                     .as(seed)
                     .allMatch(row -> row.staying().size() == row.assignment().replicas()
                             || row.hosts(false).containsAll(voters));
-            List<CatalogueGroupRecord> many =
+            List<GroupMetadata> many =
                     rows().stream().filter(row -> row.name().startsWith("many")).toList();
             assertThat(many)
                     .as(seed)
@@ -457,9 +457,7 @@ class PlacementPlannerTest {
         addHosts("");
         failures.add(new FailedReplicaMove(1, 4, "its new replica has stopped", true));
         settle();
-        assertThat(catalogue.state().groupsOn(4))
-                .extracting(CatalogueGroupRecord::id)
-                .containsOnly(2L, 3L, 4L);
+        assertThat(catalogue.state().groupsOn(4)).extracting(GroupMetadata::id).containsOnly(2L, 3L, 4L);
         assertThat(status().isSettled()).isTrue();
     }
 

@@ -53,7 +53,8 @@ public final class LockListingService implements LockDirectory {
             throw new IllegalArgumentException("limit: " + limit + " must be from 1 to " + MAX_LOCKS);
         }
         List<Span> spans = LockKeyRange.spansOfPrefix(Objects.requireNonNull(namePrefix, "namePrefix"));
-        LockScan scan = new LockScan(keys, spans, name -> name.startsWith(namePrefix), keyOf(cursor), limit);
+        LockKeyScanner scan =
+                new LockKeyScanner(keys, spans, name -> name.startsWith(namePrefix), keyOf(cursor), limit);
         return scheduler.forApplication(scan.run().thenCompose(found -> {
             ByteString next = found.next();
             return states(found.queues())
@@ -79,7 +80,7 @@ public final class LockListingService implements LockDirectory {
     }
 
     private CompletableFuture<List<LockKeyRange>> queues(String name) {
-        return new LockScan(
+        return new LockKeyScanner(
                         keys,
                         LockKeyRange.spansOfName(StructureKeyNaming.check(name)),
                         name::equals,

@@ -31,7 +31,7 @@ final class HeapAdmissionGate {
      */
     private static final long HUGE_BYTES = 24 << 20;
 
-    private final OldStateHeapEstimator earlier;
+    private final RetainedRevisionHeapEstimator earlier;
     private final ReservedHeapForLocks lockRoom = new ReservedHeapForLocks();
     private volatile BooleanSupplier leads = () -> false;
 
@@ -70,7 +70,7 @@ final class HeapAdmissionGate {
 
     private boolean heldBack;
 
-    HeapAdmissionGate(OldStateHeapEstimator earlier) {
+    HeapAdmissionGate(RetainedRevisionHeapEstimator earlier) {
         this.earlier = earlier;
     }
 

@@ -12,9 +12,9 @@ import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreRefusalPhrase;
 import dev.coracle.store.internal.model.Request;
+import dev.coracle.store.internal.model.StoreCommandApplier;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
-import dev.coracle.store.internal.model.StoreStateTransition;
 import dev.coracle.store.internal.wire.StoreSnapshotFormat;
 import dev.coracle.store.internal.wire.Wire;
 import java.io.IOException;
@@ -32,7 +32,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     private final LeaseExpiryTracker leases;
     private final KeyChangeWaiters waiters;
     private final LocalWatchEventFeed feed;
-    private final OldStateHeapEstimator earlier;
+    private final RetainedRevisionHeapEstimator earlier;
     private final HeapAdmissionGate gate;
 
     /**
@@ -55,7 +55,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
         leases = new LeaseExpiryTracker(clock);
         waiters = new KeyChangeWaiters(state);
         feed = new LocalWatchEventFeed(state, clock.nanoTime());
-        earlier = new OldStateHeapEstimator(feed);
+        earlier = new RetainedRevisionHeapEstimator(feed);
         gate = new HeapAdmissionGate(earlier);
     }
 
@@ -167,7 +167,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     @Override
     public StoreResponse apply(Request request, EntryInfo entry) {
         StoreState before = state;
-        StoreStateTransition transition = new StoreStateTransition(before, applicable(request, entry), entry);
+        StoreCommandApplier transition = new StoreCommandApplier(before, applicable(request, entry), entry);
         StoreState after = transition.state();
         leases.note(after, transition.timedLeases());
         if (after.clusterId() == before.clusterId()) {

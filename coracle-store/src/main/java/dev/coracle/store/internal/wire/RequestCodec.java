@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * Encodes requests as {@link StoreMessageEnvelope}s. Logs store the encoded requests, so the number that identifies a
- * kind of request must never change its meaning. See {@link RequestFormatLevels}.
+ * kind of request must never change its meaning. See {@link RequestFormatVersionTable}.
  */
 final class RequestCodec implements Codec.Leveled<Request> {
     static final int WRITE = 1;
@@ -39,12 +39,12 @@ final class RequestCodec implements Codec.Leveled<Request> {
 
     @Override
     public int levelOf(Request request) {
-        if (schema.highestLevel() == RequestFormatLevels.FIRST) {
+        if (schema.highestLevel() == RequestFormatVersionTable.FIRST) {
             return 0;
         }
         StoreMessageEnvelope message = wrap(request);
         int level = schema.scan(message.kind, message.encode()).level();
-        return level == RequestFormatLevels.FIRST ? 0 : level;
+        return level == RequestFormatVersionTable.FIRST ? 0 : level;
     }
 
     @Override

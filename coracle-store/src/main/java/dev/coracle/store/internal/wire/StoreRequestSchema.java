@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes the wire format of requests, including the format level (format version) that introduced each field. The
  * schema is used to detect unknown fields. The codecs cannot do that, because they also serve etcd's API, where unknown
- * fields must be skipped. {@link RequestFormatLevels} builds the schema, and it does not change afterward.
+ * fields must be skipped. {@link RequestFormatVersionTable} builds the schema, and it does not change afterward.
  */
 final class StoreRequestSchema {
     /**

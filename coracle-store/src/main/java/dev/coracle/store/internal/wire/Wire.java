@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Provides the codecs of the store's requests and replies, and enforces the size limit of requests. */
 public final class Wire {
-    public static final Codec<Request> REQUESTS = new RequestCodec(RequestFormatLevels.schema());
+    public static final Codec<Request> REQUESTS = new RequestCodec(RequestFormatVersionTable.schema());
     public static final Codec<StoreResponse> REPLIES = new ReplyCodec();
 
     /** The maximum encoded size of a transaction, which is the same as in etcd. */

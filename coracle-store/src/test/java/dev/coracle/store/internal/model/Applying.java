@@ -16,7 +16,7 @@ public final class Applying {
     public StoreState state;
     public long index;
     public Instant time = Instant.EPOCH;
-    public StoreStateTransition last;
+    public StoreCommandApplier last;
 
     public Applying() {
         this(StoreState.empty(), 0);
@@ -33,7 +33,7 @@ public final class Applying {
     }
 
     public StoreResponse apply(Request request) {
-        last = new StoreStateTransition(state, request, EntryInfo.of(++index, time));
+        last = new StoreCommandApplier(state, request, EntryInfo.of(++index, time));
         state = last.state();
         return last.reply();
     }

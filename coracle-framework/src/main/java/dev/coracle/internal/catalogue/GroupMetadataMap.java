@@ -1,0 +1,116 @@
+package dev.coracle.internal.catalogue;
+
+import java.util.AbstractMap;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable map of the catalogue's groups by name. A modified copy shares most of its hash buckets with the
+ * original, so neither making a change nor finding the changes visits all groups. Iteration visits all groups in name
+ * order.
+ */
+public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
+    private static final int BUCKETS = 256;
+
+    static final GroupMetadataMap EMPTY =
+            new GroupMetadataMap(Collections.nCopies(BUCKETS, Map.of()), 0, ReplicaCountsByHost.EMPTY);
+
+    private final List<Map<String, GroupMetadata>> buckets;
+    private final int size;
+    private final ReplicaCountsByHost census;
+
+    /** The groups sorted by name. Computed at the first iteration, and null until then. */
+    private volatile @Nullable Map<String, GroupMetadata> sorted;
+
+    private GroupMetadataMap(List<Map<String, GroupMetadata>> buckets, int size, ReplicaCountsByHost census) {
+        this.buckets = buckets;
+        this.size = size;
+        this.census = census;
+    }
+
+    /**
+     * Returns a copy without the {@code deleted} rows, in which the {@code put} rows are added or replace the rows with
+     * the same names.
+     */
+    GroupMetadataMap with(Collection<GroupMetadata> deleted, Collection<GroupMetadata> put) {
+        List<Map<String, GroupMetadata>> next = new ArrayList<>(buckets);
+        List<GroupMetadata> removed = new ArrayList<>();
+        for (GroupMetadata row : deleted) {
+            removed.add(Objects.requireNonNull(writable(next, row).remove(row.name())));
+        }
+        for (GroupMetadata row : put) {
+            Optional.ofNullable(writable(next, row).put(row.name(), row)).ifPresent(removed::add);
+        }
+        return new GroupMetadataMap(next, size + put.size() - removed.size(), census.with(removed, List.copyOf(put)));
+    }
+
+    private static Map<String, GroupMetadata> writable(List<Map<String, GroupMetadata>> next, GroupMetadata row) {
+        int index = bucketOf(row.name());
+        next.set(index, new HashMap<>(next.get(index)));
+        return next.get(index);
+    }
+
+    private static int bucketOf(Object name) {
+        return Math.floorMod(name.hashCode(), BUCKETS);
+    }
+
+    /**
+     * Returns the sorted names of the groups that were added, changed or deleted since an earlier version of this map.
+     */
+    @SuppressWarnings("ReferenceEquality") // If both maps share a bucket object, its groups are unchanged.
+    public Set<String> changedSince(GroupMetadataMap earlier) {
+        Set<String> names = new TreeSet<>();
+        for (int i = 0; i < BUCKETS; i++) {
+            Map<String, GroupMetadata> old = earlier.buckets.get(i);
+            Map<String, GroupMetadata> current = buckets.get(i);
+            if (old != current) {
+                Stream.concat(old.keySet().stream(), current.keySet().stream())
+                        .filter(name -> !Objects.equals(old.get(name), current.get(name)))
+                        .forEach(names::add);
+            }
+        }
+        return names;
+    }
+
+    public ReplicaCountsByHost census() {
+        return census;
+    }
+
+    @Override
+    public @Nullable GroupMetadata get(Object name) {
+        return buckets.get(bucketOf(name)).get(name);
+    }
+
+    @Override
+    public boolean containsKey(Object name) {
+        return get(name) != null;
+    }
+
+    @Override
+    public int size() {
+        return size;
+    }
+
+    @Override
+    public Set<Map.Entry<String, GroupMetadata>> entrySet() {
+        Map<String, GroupMetadata> all = sorted;
+        if (all == null) {
+            Map<String, GroupMetadata> collected = new TreeMap<>();
+            buckets.forEach(collected::putAll);
+            all = Collections.unmodifiableMap(collected);
+            sorted = all;
+        }
+        return all.entrySet();
+    }
+}

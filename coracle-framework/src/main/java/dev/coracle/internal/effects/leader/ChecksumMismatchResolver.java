@@ -1,0 +1,244 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.SideEffectDivergenceDetector;
+import dev.coracle.internal.effects.state.SideEffectDivergenceDetector.Mismatch;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Resolves a digest mismatch. A mismatch means that the effects (events, messages and timers) that this member computed
+ * differ from the digests that a leader wrote to the log.
+ *
+ * <p>While there is a mismatch, this class asks the voters once per election timeout whether their effects match the
+ * digests. If this member is the leader, it transfers the leadership to a voter whose effects match. If no voter's
+ * effects match, this member accepts its own effects as correct, because otherwise no member would ever carry out
+ * effects again.
+ *
+ * <p>Decisions are made on the applier thread. The accessors are thread-safe.
+ */
+public final class ChecksumMismatchResolver {
+    /**
+     * The text with which a member explains that it is not ready because of a digest mismatch: the events, messages or
+     * timers that it computed differ from the digests in the log.
+     */
+    public static final String UNREADY =
+            "its effects differ from those in the log; give it the application that the other members have, or replace it";
+
+    /**
+     * The minimum number of polls between two attempts to transfer the leadership. Attempts are limited because each
+     * one interrupts the processing of the group's commands.
+     */
+    private static final int POLLS_PER_OFFER = 4;
+
+    /**
+     * A voter's response to the {@link CallKind#AGREEMENT} request. That request asks whether the effects (events,
+     * messages and timers) that the voter computed match the digests in the log.
+     *
+     * @param agreesAfter the log index after which the voter's effects match all digests
+     * @param withholds whether the voter currently has an unresolved mismatch
+     */
+    record Answer(long agreesAfter, boolean withholds) {
+        /**
+         * Encodes this response. For compatibility with older members (format level 8), the encoding also has an
+         * application version and an uptime. The uptime is always sent as 0, because a higher value could make such an
+         * older member stop itself.
+         */
+        byte[] encode(int applicationVersion) {
+            return new ByteWriter()
+                    .int64(agreesAfter)
+                    .bool(withholds)
+                    .int32(applicationVersion)
+                    .int64(0)
+                    .toByteArray();
+        }
+
+        static Answer decode(byte[] response) throws MalformedException {
+            ByteReader in = new ByteReader(response);
+            return new Answer(in.int64("agreesAfter"), in.bool("withholds"));
+        }
+    }
+
+    /**
+     * One round of asking the voters whether their effects (events, messages and timers) match the digests in the log.
+     *
+     * @param participants the IDs of the voters, and of this member even if it is a learner
+     * @param differing the IDs of the participants whose effects are known not to match the digests
+     */
+    private record Poll(Mismatch mismatch, long membershipIndex, Set<Long> participants, Set<Long> differing) {}
+
+    private final SideEffectDivergenceDetector detector;
+    private final Supplier<Membership> membership;
+    private final GroupAddressBook contacts;
+    private final Caller caller;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final RequestTimer timer;
+    private final Runnable onAccepted;
+
+    /**
+     * Whether most voters have a digest mismatch too: their events, messages or timers differ from the digests in the
+     * log. In that case the leader that wrote the digests is probably at fault, so this member keeps reporting that it
+     * is ready.
+     */
+    private volatile boolean majorityDiffers;
+
+    private int pollsSinceOffer;
+
+    public ChecksumMismatchResolver(
+            SideEffectDivergenceDetector detector,
+            Supplier<Membership> membership,
+            GroupAddressBook contacts,
+            Caller caller,
+            OutboxAndTimerEntryProposer proposals,
+            RequestTimer timer,
+            Runnable onAccepted) {
+        this.detector = detector;
+        this.membership = membership;
+        this.contacts = contacts;
+        this.caller = caller;
+        this.proposals = proposals;
+        this.timer = timer;
+        this.onAccepted = onAccepted;
+    }
+
+    /**
+     * Returns this member's encoded response to a {@link CallKind#AGREEMENT} request. The response says whether the
+     * events, messages and timers that this member computed match the digests in the log.
+     */
+    public byte[] answer() {
+        Mismatch mismatch = detector.mismatch();
+        long agreesAfter =
+                mismatch == null ? detector.agreed().after() : mismatch.latest().last();
+        return new Answer(agreesAfter, mismatch != null).encode(detector.ownVersion());
+    }
+
+    public boolean withholdsEffects() {
+        return detector.mismatch() != null;
+    }
+
+    public boolean isUnready() {
+        return withholdsEffects() && !majorityDiffers;
+    }
+
+    /**
+     * Returns whether this member's promotion to voter must wait. A learner whose effects differ from the digests in
+     * the log must not replace a voter whose effects match.
+     */
+    public boolean delaysPromotion() {
+        return isUnready()
+                && membership
+                        .get()
+                        .configuration()
+                        .learners()
+                        .contains(proposals.node().id());
+    }
+
+    /**
+     * Starts asking the voters periodically whether their effects (events, messages and timers) match the digests in
+     * the log. Called when this member finds that its own effects do not match.
+     */
+    public void begin() {
+        majorityDiffers = false;
+        pollsSinceOffer = POLLS_PER_OFFER;
+        pollLater(Objects.requireNonNull(detector.mismatch()), 0);
+    }
+
+    /**
+     * Schedules the next round of requests to the voters. Before sending the requests, this member applies all
+     * committed entries, so that it knows the current voters and the latest digest in the log.
+     */
+    private void pollLater(Mismatch mismatch, long delayNanos) {
+        MemberTiming timing = proposals.timing();
+        if (isOpen(mismatch)) {
+            Reply<Long> next = ReplyCallbacks.of(
+                    index -> {
+                        if (isOpen(mismatch)) {
+                            poll(Objects.requireNonNull(detector.mismatch()));
+                            pollLater(mismatch, timing.electionNanos());
+                        }
+                    },
+                    failure -> pollLater(mismatch, timing.tickNanos()));
+            timer.schedule(() -> proposals.catchUp(timing.requestDeadlineNanos(), next), delayNanos);
+        }
+    }
+
+    private boolean isOpen(Mismatch mismatch) {
+        Mismatch current = detector.mismatch();
+        return current != null
+                && current.firstIndex() == mismatch.firstIndex()
+                && !proposals.node().hasStopped();
+    }
+
+    private void poll(Mismatch mismatch) {
+        pollsSinceOffer++;
+        long self = proposals.node().id();
+        Membership members = membership.get();
+        Set<Long> participants = new TreeSet<>(members.configuration().voters());
+        participants.addAll(members.configuration().votersOutgoing());
+        participants.add(self);
+        Poll poll = new Poll(mismatch, members.index(), participants, new TreeSet<>());
+        onDiffering(poll, self);
+        participants.stream().filter(id -> id != self).forEach(voter -> ask(poll, voter));
+    }
+
+    private void ask(Poll poll, long voter) {
+        MemberTiming timing = proposals.timing();
+        String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
+        Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
+        byte[] request = RpcCalls.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
+        // Ignore a failure of this request, because the next poll asks the voter again.
+        CompletableFuture<?> unused = RpcCalls.send(caller, 0, address, CallKind.AGREEMENT, request, timeout)
+                .thenApply(RpcCalls.decoding(address, Answer::decode))
+                .thenAccept(answer -> proposals
+                        .node()
+                        .readAt(
+                                0,
+                                timing.requestDeadlineNanos(),
+                                ReplyCallbacks.of(index -> onAnswer(poll, voter, answer), failure -> {})));
+    }
+
+    private void onAnswer(Poll poll, long voter, Answer answer) {
+        if (!isOpen(poll.mismatch) || membership.get().index() != poll.membershipIndex) {
+            return;
+        }
+        if (answer.withholds || answer.agreesAfter > poll.mismatch.latest().after()) {
+            onDiffering(poll, voter);
+        } else if (pollsSinceOffer >= POLLS_PER_OFFER
+                && proposals.node().leader() == proposals.node().id()) {
+            pollsSinceOffer = 0;
+            MemberTiming timing = proposals.timing();
+            Objects.requireNonNull(proposals.node().get())
+                    .transferLeadership(
+                            voter, timing.nanoTime() + 2 * timing.electionNanos(), ReplyCallbacks.ignored());
+        }
+    }
+
+    private void onDiffering(Poll poll, long member) {
+        poll.differing.add(member);
+        if (!detector.mayAccept(poll.mismatch.latest(), poll.participants.size() == 1)) {
+            return;
+        }
+        if (poll.differing.size() > poll.participants.size() / 2) {
+            majorityDiffers = true;
+        }
+        if (poll.differing.equals(poll.participants) && poll.mismatch.equals(detector.mismatch())) {
+            detector.accept();
+            onAccepted.run();
+        }
+    }
+}

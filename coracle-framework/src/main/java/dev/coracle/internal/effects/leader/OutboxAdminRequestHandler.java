@@ -1,0 +1,73 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.node.Reply;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs operators' requests about a group's effects (outgoing events, messages and timers), on a leader that has
+ * applied its log. Thread-safe.
+ */
+public record OutboxAdminRequestHandler(
+        OutboxAndTimerState state,
+        OutboxAndTimerStatusReporter report,
+        SideEffectActivationPolicy beginPolicy,
+        MessageGapTracker gaps,
+        GroupDeletionFence closure,
+        OutboxAndTimerEntryProposer proposals,
+        Runnable wakeLeader,
+        long clusterId) {
+    private static final long MAX_CLOSURE_MILLIS = TimeUnit.MINUTES.toMillis(2);
+
+    void perform(OutboxAdminTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
+        // Wake the leader's background work, because timers may have become due if the clock was set forward.
+        wakeLeader.run();
+        if (task.action() != OutboxAdminTask.Action.STATUS && state.origin().hasBegun()) {
+            beginPolicy.beforeOperator(deadlineNanos, reply, () -> act(task, deadlineNanos, reply));
+        } else {
+            act(task, deadlineNanos, reply);
+        }
+    }
+
+    private void act(OutboxAdminTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
+        Runnable answer = () -> reply.done(report.status());
+        Reply<@Nullable Object> applied = ReplyCallbacks.onDone(reply, result -> answer.run());
+        switch (task.action()) {
+            case STATUS -> answer.run();
+            case RELEASE -> log(new OutboxAndTimerLogEntry.Release(clusterId), deadlineNanos, applied);
+            case DROP ->
+                log(
+                        new OutboxAndTimerLogEntry.Acknowledge(
+                                0, Map.of(OutboxAddress.ofTopic(task.name()), task.id())),
+                        deadlineNanos,
+                        applied);
+            case MARK ->
+                log(new OutboxAndTimerLogEntry.Acknowledge(task.id().index(), Map.of()), deadlineNanos, applied);
+            case COMPARE -> gaps.compare(task.name(), deadlineNanos, reply, answer);
+            case ACCEPT_GAP -> gaps.accept(task.name(), deadlineNanos, applied);
+            case REFUSE_COMMANDS, CLOSE ->
+                closure.close(
+                        task.action() == OutboxAdminTask.Action.CLOSE,
+                        Math.min(task.id().index(), MAX_CLOSURE_MILLIS),
+                        deadlineNanos,
+                        reply,
+                        answer);
+            case OPEN -> log(closure.open(), deadlineNanos, applied);
+        }
+    }
+
+    private void log(@Nullable OutboxAndTimerLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+        if (entry != null && state.origin().hasBegun()) {
+            proposals.propose(entry, deadlineNanos, reply);
+        } else {
+            reply.done(VoidResult.DONE);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An operator's request about a group's effects (outgoing events, messages and timers). The response is the status of
+ * those effects after the action.
+ *
+ * @param name the topic or group that the action applies to, or the empty string if the action needs none
+ * @param id for {@code DROP}, the last event to drop. Other actions use the ID's index field to carry a numeric
+ *     argument, such as a duration in milliseconds
+ * @param control the handler that performs the task on the leader; null in a client
+ */
+public record OutboxAdminTask(
+        Action action, String name, EffectId id, @Nullable OutboxAdminRequestHandler control)
+        implements LeaderTask<EffectsStatus> {
+    /** The actions. The constants' names are part of the wire format. */
+    public enum Action {
+        STATUS,
+        RELEASE,
+        DROP,
+        ACCEPT_GAP,
+        MARK,
+        /**
+         * Checks whether any messages to a group have been lost. Members that support only format level 7 know neither
+         * this action nor the actions declared after it.
+         */
+        COMPARE,
+        /**
+         * Makes the group refuse new commands. This is the first step of preparing a group for deletion; see
+         * {@link GroupDeletionFence}.
+         */
+        REFUSE_COMMANDS,
+        CLOSE,
+        OPEN
+    }
+
+    /** Creates a task for a client to send to the group's leader. {@code number} is the action's numeric argument. */
+    public static OutboxAdminTask of(Action action, String name, long number) {
+        return new OutboxAdminTask(action, name, new EffectId(0, number, 0), null);
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.EFFECTS;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        PendingSideEffect.writeId(id, out.text(action.name()).text(name));
+    }
+
+    public static OutboxAdminTask read(ByteReader in, OutboxAdminRequestHandler control) throws MalformedException {
+        String text = in.text("action");
+        Action action = Stream.of(Action.values())
+                .filter(known -> known.name().equals(text))
+                .findFirst()
+                .orElseThrow(() -> new MalformedException("action", "it is not known here, update this node"));
+        return new OutboxAdminTask(action, in.text("name"), PendingSideEffect.readId(in), control);
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<EffectsStatus> reply) {
+        local.withMembership(
+                deadlineNanos,
+                reply,
+                membership -> Objects.requireNonNull(control).perform(this, deadlineNanos, reply));
+    }
+
+    @Override
+    public void writeResult(EffectsStatus status, ByteWriter out) {
+        OutboxAndTimerReportCodec.write(status, out);
+    }
+
+    @Override
+    public EffectsStatus readResult(ByteReader in) throws MalformedException {
+        return OutboxAndTimerReportCodec.readStatus(in);
+    }
+}

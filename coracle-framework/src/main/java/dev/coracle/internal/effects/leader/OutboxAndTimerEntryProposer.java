@@ -1,0 +1,71 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes the framework's own entries about events, messages and timers, as well as empty barrier entries, to a
+ * group's Raft node. Proposals fail unless this member is the leader. Thread-safe.
+ */
+public record OutboxAndTimerEntryProposer(RaftNodeHolder node, MemberTiming timing, EntryTimestampClock clock) {
+    long nowMillis() {
+        return clock.nowMillis();
+    }
+
+    void propose(OutboxAndTimerLogEntry entry, Reply<@Nullable Object> reply) {
+        propose(entry, timing.requestDeadlineNanos(), reply);
+    }
+
+    void propose(OutboxAndTimerLogEntry entry, long deadlineNanos, Reply<@Nullable Object> reply) {
+        propose(entry.encode(), deadlineNanos, reply);
+    }
+
+    void propose(byte[] data, long deadlineNanos, Reply<@Nullable Object> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            clock.stamp(
+                    deadlineNanos,
+                    reply,
+                    timeMillis -> running.propose(
+                            data, NativeLogFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
+        }
+    }
+
+    void require(CompatibilityVersion version, long deadlineNanos, Reply<@Nullable Object> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.propose(new EntryEnvelope.RequireVersion(version).encode(), deadlineNanos, reply);
+        }
+    }
+
+    /** Proposes an empty log entry, and completes {@code reply} once this member has applied that entry. */
+    void barrier(Reply<Long> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.barrier(timing.requestDeadlineNanos(), reply);
+        }
+    }
+
+    /** Completes {@code reply} once this member has applied all entries that were committed before this call. */
+    void catchUp(long deadlineNanos, Reply<Long> reply) {
+        RaftNode running = node.get();
+        if (running == null) {
+            reply.failed(node.notRunning());
+        } else {
+            running.read(deadlineNanos, reply);
+        }
+    }
+}

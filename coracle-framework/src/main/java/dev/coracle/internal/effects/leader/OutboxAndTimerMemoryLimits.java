@@ -1,0 +1,279 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.Heap;
+import dev.coracle.Usage;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.settings.GroupResourceBudgets.EffectBudget;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.node.transport.ByteBudget;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The heap limits of a group's undelivered events and messages, its timers and its idempotency keys. The leader checks
+ * the limits before it logs a command. Commands that are still in flight are limited separately, by the
+ * {@link ProposalThrottle}. Thread-safe.
+ */
+public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
+    /**
+     * The name of the {@link Usage} that reports the memory of received but unprocessed messages. Only a
+     * {@code DecidingStateMachine} stores such messages.
+     */
+    public static final String RECEIVED = "received messages";
+
+    /**
+     * The number of bytes that a group may always use in each category that has a limit, such as timers. This applies
+     * even if the memory budget that the host's groups share is exhausted. A group that uses less does not need to take
+     * the shared budget's lock.
+     */
+    private static final long GUARANTEED_BYTES = 64 << 10;
+
+    private static final long STEP_BYTES = GUARANTEED_BYTES / 8;
+    private static final long UNKNOWN_HEAP_BYTES = 512 << 20;
+
+    /**
+     * The amount that one category of a group's memory, such as its timers, has taken from the budget that the host's
+     * groups share. The amount is updated only when the usage has changed by at least {@code STEP_BYTES}.
+     */
+    private static final class Charge {
+        final ByteBudget.Share share;
+        private long heldBytes;
+
+        Charge(MemberConfiguration<?, ?, ?> settings, EffectBudget budget) {
+            share = settings.budgets.openEffects(budget);
+        }
+
+        void set(long bytes) {
+            long change = bytes - heldBytes;
+            if (Math.abs(change) >= STEP_BYTES) {
+                share.take(Math.max(0, change));
+                share.release(Math.max(0, -change));
+                heldBytes = bytes;
+            }
+        }
+    }
+
+    /**
+     * One category of memory usage that has its own limit, such as the undelivered events and messages, or the timers.
+     */
+    final class Part {
+        private final String name;
+        private final ToLongFunction<OutboxAndTimerState.Sizes> size;
+        private final Charge charge;
+        private volatile boolean wasUsed;
+
+        /**
+         * The usage at which all commands are refused, even those that the application declares to need no additional
+         * memory. The value is 0 until the first such command is admitted while the usage is over the normal limit.
+         */
+        private volatile long ceilingBytes;
+
+        private Part(String name, ToLongFunction<OutboxAndTimerState.Sizes> size, Charge charge) {
+            this.name = name;
+            this.size = size;
+            this.charge = charge;
+        }
+
+        private long usedBytes() {
+            return size.applyAsLong(state.sizes());
+        }
+
+        long limitBytes() {
+            if (givenBytes > 0) {
+                return givenBytes;
+            }
+            return charge.share.isLimited()
+                    ? Math.max(GUARANTEED_BYTES, Math.min(charge.share.limit(), capBytes()))
+                    : heapBytes / 8;
+        }
+
+        private long capBytes() {
+            return equals(keys) ? allKeys.share.leftByOthers() : Long.MAX_VALUE;
+        }
+
+        boolean isFull() {
+            long used = usedBytes();
+            return (givenBytes > 0 || used >= GUARANTEED_BYTES) && used >= limitBytes();
+        }
+
+        /**
+         * Returns whether a command must be refused because of this memory limit.
+         *
+         * <p>If the application declares that the command needs no additional memory ({@code needsRoom} is false), the
+         * command is admitted even over the limit. That declaration may be wrong, so a second, hard limit applies to
+         * such commands. The hard limit is the usage when the first such command was admitted, plus half the normal
+         * limit. It is relative to the usage because the usage can be far above a limit that was lowered.
+         */
+        private boolean keepsOut(boolean needsRoom) {
+            if (!isFull()) {
+                return false;
+            }
+            if (!needsRoom && ceilingBytes == 0) {
+                ceilingBytes = usedBytes() + limitBytes() / 2 + 1;
+            }
+            return needsRoom || isAtCeiling();
+        }
+
+        private boolean isAtCeiling() {
+            long ceiling = ceilingBytes;
+            return ceiling > 0 && usedBytes() >= ceiling;
+        }
+
+        long roomBytes() {
+            return isFull() ? 0 : Math.max(1, limitBytes() - usedBytes());
+        }
+
+        /** Returns the ratio of the used bytes to the limit. */
+        double fill() {
+            return (double) usedBytes() / limitBytes();
+        }
+
+        Usage usage() {
+            return new Usage(name, usedBytes(), limitBytes());
+        }
+
+        String describe() {
+            return "its " + name + " take " + usedBytes() + " bytes, and " + describeLimit() + " is " + limitBytes()
+                    + (isAtCeiling()
+                            ? "; they have kept growing, so addsNoEffects is ignored: check that it is true only of commands that never emit, send or schedule"
+                            : "");
+        }
+
+        private String describeLimit() {
+            if (givenBytes > 0 || !charge.share.isLimited()) {
+                return setting;
+            }
+            return "its share of the host's memory for " + name + ", which "
+                    + (capBytes() < charge.share.limit()
+                            ? "the expired keys of other groups reduce until the cluster is switched to level 8"
+                            : "shrinks as other groups use theirs")
+                    + " and which " + setting + " replaces,";
+        }
+
+        private void account(long exemptBytes) {
+            long used = usedBytes();
+            charge.set(Math.max(0, used - exemptBytes));
+            if (!wasUsed && used > 0) {
+                wasUsed = true;
+            }
+            if (ceilingBytes > 0 && !isFull()) {
+                ceilingBytes = 0;
+            }
+        }
+    }
+
+    final Part backlog;
+    final Part timers;
+    final Part keys;
+
+    /**
+     * The limit on the received messages that a {@code DecidingStateMachine} has stored. It is as large as the limit on
+     * undelivered outgoing events and messages, but is accounted separately.
+     */
+    final Part received;
+
+    private final boolean decides;
+    private final OutboxAndTimerState state;
+    private final long givenBytes;
+    private final long heapBytes;
+    private final String setting;
+    private final Charge allKeys;
+
+    /** The size of the idempotency keys that have expired but are not removed yet. Guarded by this. */
+    private long expiredKeyBytes;
+
+    public OutboxAndTimerMemoryLimits(OutboxAndTimerState state, MemberConfiguration<?, ?, ?> settings, Heap heap) {
+        this.state = state;
+        givenBytes = settings.maxEffectBytes;
+        heapBytes = heap.maxBytes() > 0 ? heap.maxBytes() : UNKNOWN_HEAP_BYTES;
+        setting = settings.name("maxEffectBytes");
+        backlog = new Part(
+                "pending events and messages",
+                OutboxAndTimerState.Sizes::backlog,
+                new Charge(settings, EffectBudget.BACKLOG));
+        timers = new Part("timers", OutboxAndTimerState.Sizes::timers, new Charge(settings, EffectBudget.TIMERS));
+        keys = new Part("keys", OutboxAndTimerState.Sizes::keys, new Charge(settings, EffectBudget.UNEXPIRED_KEYS));
+        allKeys = new Charge(settings, EffectBudget.ALL_KEYS);
+        DecidingStateMachine<?, ?> deciding = settings.deciding();
+        decides = deciding != null;
+        received = new Part(RECEIVED, sizes -> deciding == null ? 0 : deciding.receivedBytes(), backlog.charge);
+    }
+
+    /**
+     * Charges this group's current memory usage to the budget that all groups on the host share. Called on the applier
+     * thread whenever the group's events, messages, timers or idempotency keys have changed.
+     */
+    public synchronized void account() {
+        backlog.account(0);
+        timers.account(0);
+        keys.account(expiredKeyBytes);
+        allKeys.set(keys.usedBytes());
+    }
+
+    /**
+     * Returns whether this group's idempotency keys use enough memory to be charged to the budget that all groups on
+     * the host share.
+     */
+    boolean chargesKeys() {
+        return allKeys.share.isLimited() && keys.usedBytes() >= STEP_BYTES;
+    }
+
+    /**
+     * Stops charging the memory of expired idempotency keys to the host's shared budget, so that other groups can use
+     * that part of the budget.
+     */
+    void discountExpiredKeys(long nowMillis) {
+        long bytes = state.expiredKeyBytes(nowMillis);
+        synchronized (this) {
+            expiredKeyBytes = bytes;
+            account();
+        }
+    }
+
+    /**
+     * Returns the category, such as timers, whose memory limit forbids logging a command, or null if the command may be
+     * logged. {@code needsRoom} is false if the command is declared to need no additional memory.
+     */
+    @Nullable
+    Part full(boolean needsRoom) {
+        if (received.isFull()) {
+            return received;
+        }
+        return backlog.keepsOut(needsRoom) ? backlog : timers.keepsOut(needsRoom) ? timers : null;
+    }
+
+    /**
+     * Returns the lowest of this group's memory limits. Only the limits of categories that the group has ever used,
+     * such as timers or idempotency keys, are considered.
+     */
+    long lowestLimitBytes() {
+        long lowest = Math.min(
+                timers.wasUsed ? timers.limitBytes() : Long.MAX_VALUE,
+                keys.wasUsed ? keys.limitBytes() : Long.MAX_VALUE);
+        return backlog.wasUsed || lowest == Long.MAX_VALUE ? Math.min(lowest, backlog.limitBytes()) : lowest;
+    }
+
+    /**
+     * Returns how close the group is to a memory limit, as the highest ratio of usage to limit. Three categories are
+     * considered: undelivered events and messages, timers, and received messages. Idempotency keys are not, because
+     * reaching their limit blocks only commands that have a new key.
+     */
+    double fill() {
+        return Math.max(Math.max(backlog.fill(), timers.fill()), received.fill());
+    }
+
+    public List<Usage> usage() {
+        if (decides) {
+            return List.of(backlog.usage(), received.usage());
+        }
+        return state.isUsed() ? List.of(backlog.usage(), timers.usage(), keys.usage()) : List.of();
+    }
+
+    @Override
+    public void close() {
+        Stream.of(backlog.charge, timers.charge, keys.charge, allKeys).forEach(charge -> charge.share.close());
+    }
+}

@@ -1,0 +1,182 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.PendingTimer;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.MessageDeliveryPositions;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.effects.state.TimerNameCodec;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A linearizable query about a group's effects (events, messages and timers).
+ *
+ * @param name the name of the group or topic that the query is about
+ * @param id the query's argument: either an event ID, or two numbers that are stored in the ID's index and term fields
+ * @param state the leader's effect state, which answers the query; null in a client
+ */
+public record OutboxAndTimerQueryTask<T>(
+        Question<T> question,
+        String name,
+        EffectId id,
+        @Nullable OutboxAndTimerState state) implements LeaderTask<T> {
+    static final int MAX_TIMERS = 1000;
+
+    interface Reader<T> {
+        T read(ByteReader in) throws MalformedException;
+    }
+
+    /**
+     * A kind of query, with its handler and the encoding of its result.
+     *
+     * @param number identifies the kind on the wire
+     */
+    record Question<T>(
+            int number,
+            BiFunction<OutboxAndTimerState, OutboxAndTimerQueryTask<T>, T> answer,
+            BiConsumer<T, ByteWriter> writer,
+            Reader<T> reader) {}
+
+    // A group that was restored under a new name still has the original group's message positions until it gets its own
+    // ID. So if the name in the state differs, report that no messages were sent or received.
+    private static final Question<MessageDeliveryPositions> POSITIONS = new Question<>(
+            1,
+            (state, task) -> state.origin().hasBegunAs(task.name)
+                    ? state.positions()
+                    : new MessageDeliveryPositions(0, Map.of(), Map.of()),
+            MessageDeliveryPositions::write,
+            MessageDeliveryPositions::read);
+    private static final Question<DeliveryReceipt> RECEIPT = new Question<>(
+            2,
+            (state, task) ->
+                    state.origin().hasBegunAs(task.name) ? state.receiptFor(task.id.index()) : DeliveryReceipt.NONE,
+            DeliveryReceipt::write,
+            DeliveryReceipt::read);
+
+    static final Question<Long> EVENT_COUNT = new Question<>(
+            3,
+            (state, task) -> state.countUpTo(OutboxAddress.ofTopic(task.name), task.id),
+            (count, out) -> out.int64(count),
+            in -> in.int64("count"));
+    static final Question<List<PendingTimer>> TIMERS = new Question<>(
+            4,
+            OutboxAndTimerQueryTask::listTimers,
+            OutboxAndTimerQueryTask::writeTimers,
+            OutboxAndTimerQueryTask::readTimers);
+
+    private static final Question<Long> RETURN_COUNT =
+            new Question<>(5, (state, task) -> state.countReturns(task.name), EVENT_COUNT.writer, EVENT_COUNT.reader);
+
+    public static OutboxAndTimerQueryTask<Long> returnsTo(String sender) {
+        return new OutboxAndTimerQueryTask<>(RETURN_COUNT, sender, EffectId.NONE, null);
+    }
+
+    public static OutboxAndTimerQueryTask<MessageDeliveryPositions> positionsOf(String group) {
+        return new OutboxAndTimerQueryTask<>(POSITIONS, group, EffectId.NONE, null);
+    }
+
+    static OutboxAndTimerQueryTask<DeliveryReceipt> receiptFor(String group, long sender) {
+        return receiptFor(group, sender, 0);
+    }
+
+    /**
+     * Creates a query for the last message that a group has received from a sender.
+     *
+     * @param index the minimum log index of the state to read, or 0 for a linearizable read. With an index, the query
+     *     need not wait for a slow state machine to apply later entries.
+     */
+    static OutboxAndTimerQueryTask<DeliveryReceipt> receiptFor(String group, long sender, long index) {
+        return new OutboxAndTimerQueryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);
+    }
+
+    public static OutboxAndTimerQueryTask<?> read(ByteReader in, OutboxAndTimerState state) throws MalformedException {
+        int number = in.int8("question");
+        for (Question<?> known : List.of(POSITIONS, RECEIPT, EVENT_COUNT, TIMERS, RETURN_COUNT)) {
+            if (known.number == number) {
+                return new OutboxAndTimerQueryTask<>(known, in.text("name"), PendingSideEffect.readId(in), state);
+            }
+        }
+        throw new MalformedException("question", number + " is not known here, update this node");
+    }
+
+    @Override
+    public CallKind kind() {
+        return CallKind.INQUIRE_EFFECTS;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true;
+    }
+
+    @Override
+    public boolean hasTryTimeout() {
+        return true;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        PendingSideEffect.writeId(id, out.int8(question.number).text(name));
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<T> reply) {
+        OutboxAndTimerState effects = Objects.requireNonNull(state);
+        T known = question.number == RECEIPT.number && id.term() > 0
+                ? effects.ifApplied(id.term(), () -> question.answer.apply(effects, this))
+                : null;
+        if (known != null) {
+            reply.done(known);
+        } else {
+            local.withMembership(deadlineNanos, reply, membership -> reply.done(question.answer.apply(effects, this)));
+        }
+    }
+
+    @Override
+    public void writeResult(T result, ByteWriter out) {
+        question.writer.accept(result, out);
+    }
+
+    @Override
+    public T readResult(ByteReader in) throws MalformedException {
+        return question.reader.read(in);
+    }
+
+    private static List<PendingTimer> listTimers(OutboxAndTimerState state, OutboxAndTimerQueryTask<?> task) {
+        return state.firstTimers((int) Math.max(1, Math.min(task.id.index(), MAX_TIMERS))).stream()
+                .map(timer -> new PendingTimer(
+                        TimerNameCodec.shown(timer.name()), Instant.ofEpochMilli(timer.timeMillis()), timer.id()))
+                .toList();
+    }
+
+    private static void writeTimers(List<PendingTimer> timers, ByteWriter out) {
+        out.int32(timers.size());
+        timers.forEach(timer -> PendingSideEffect.writeId(
+                timer.id(), out.text(timer.name()).int64(timer.time().toEpochMilli())));
+    }
+
+    private static List<PendingTimer> readTimers(ByteReader in) throws MalformedException {
+        List<PendingTimer> timers = new ArrayList<>();
+        for (int left = in.count("timers", 1); left > 0; left--) {
+            timers.add(new PendingTimer(
+                    in.text("name"), Instant.ofEpochMilli(in.int64("time")), PendingSideEffect.readId(in)));
+        }
+        return timers;
+    }
+}

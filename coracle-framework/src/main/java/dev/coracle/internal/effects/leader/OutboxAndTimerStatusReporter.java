@@ -1,0 +1,236 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.DecidingStateMachine.StoredWork;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Gap;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.effects.state.EventSourceIdentity;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.node.Failure;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes a group's pending effects (outgoing events, messages and timers) for its status, its warnings and its error
+ * messages. Thread-safe, and never blocks.
+ */
+public final class OutboxAndTimerStatusReporter {
+    /**
+     * How long effects may be pending after a failed delivery before a warning is reported. Without a failure,
+     * {@link #PATIENCE} applies.
+     */
+    private static final Duration FAILED_PATIENCE = Duration.ofSeconds(2);
+
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private static final double WARNING_FILL = 0.8;
+    private static final int MAX_LISTED = 3;
+    private static final String SLOW_PUBLISHER = "its publisher is slow, or hangs";
+    private static final String SLOW_GROUP = "that group is slow";
+
+    private final OutboxAndTimerState state;
+    private final OutboxAndTimerMemoryLimits limits;
+    private final OutboxDispatcher dispatcher;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final MessageGapTracker gaps;
+    private final @Nullable DecidingStateMachine<?, ?> machine;
+    private final String group;
+    private final long clusterId;
+
+    public OutboxAndTimerStatusReporter(
+            OutboxAndTimerState state,
+            OutboxAndTimerMemoryLimits limits,
+            OutboxDispatcher dispatcher,
+            OutboxAndTimerEntryProposer proposals,
+            MessageGapTracker gaps,
+            @Nullable DecidingStateMachine<?, ?> machine,
+            String group,
+            long clusterId) {
+        this.gaps = gaps;
+        this.machine = machine;
+        this.group = group;
+        this.state = state;
+        this.limits = limits;
+        this.dispatcher = dispatcher;
+        this.proposals = proposals;
+        this.clusterId = clusterId;
+    }
+
+    public EffectsStatus status() {
+        // Read the state machine's stored work before the outboxes, so that work that moves to an outbox between the
+        // two reads is not missed.
+        StoredWork stored = storedWork();
+        EventSourceIdentity origin = state.origin();
+        OutboxAndTimerState.Counts counts = state.counts();
+        List<EffectsStatus.Backlog> backlogs = state.pending().stream()
+                .map(pending -> new EffectsStatus.Backlog(
+                        pending.address().kind() == OutboxAddress.Kind.TOPIC
+                                ? EffectsStatus.Kind.EVENTS
+                                : EffectsStatus.Kind.MESSAGES,
+                        pending.address().name(),
+                        pending.count(),
+                        since(pending.oldest().timeMillis()),
+                        pending.oldest().id(),
+                        pending.newest(),
+                        leads() && isLate(pending) ? reasonFor(pending) : problemOf(pending.address())))
+                .toList();
+        return new EffectsStatus(
+                origin.active(),
+                origin.active() && origin.publishingCluster() != clusterId,
+                backlogs,
+                counts.timers() + stored.timers(),
+                isCopyHeld() ? Duration.ZERO : overdue(counts, stored),
+                counts.keys() + stored.keys(),
+                counts.returned(),
+                limits.usage(),
+                isCopyHeld(),
+                state.isRecording(),
+                counts.refusedTimers(),
+                gaps(),
+                stored.parked(),
+                stored.waitingMessages());
+    }
+
+    private StoredWork storedWork() {
+        return machine == null ? StoredWork.NONE : machine.storedWork();
+    }
+
+    private Duration overdue(OutboxAndTimerState.Counts counts, StoredWork stored) {
+        return since(Math.min(counts.firstTimerMillis(), stored.firstTimerMillis()));
+    }
+
+    boolean isCopyHeld() {
+        return state.origin().isUnreleasedCopy(group, clusterId);
+    }
+
+    private List<Gap> gaps() {
+        return leads() && state.origin().hasBegunAs(group) ? gaps.list() : List.of();
+    }
+
+    private Duration since(long timeMillis) {
+        long nowMillis = proposals.clock().estimateMillis();
+        return timeMillis >= nowMillis ? Duration.ZERO : Duration.ofMillis(nowMillis - timeMillis);
+    }
+
+    private boolean leads() {
+        return proposals.node().leader() == proposals.node().id();
+    }
+
+    private String problemOf(OutboxAddress address) {
+        if (leads() && isCopyHeld()) {
+            return InterGroupMessageSender.HELD;
+        }
+        String problem = leads() ? dispatcher.problemOf(address) : "";
+        // After a restore, deliveries are suspended (HELD) until an operator releases them. The dispatcher keeps
+        // reporting HELD until its next delivery attempt, so hide that report if the release has already happened.
+        return (problem.equals(EventBatchSender.HELD) || problem.equals(InterGroupMessageSender.HELD))
+                        && state.origin().publishingCluster() == clusterId
+                ? ""
+                : problem;
+    }
+
+    /**
+     * Returns warnings about late effects and nearly full limits. Only the leader reports them, since all members have
+     * the same effects.
+     */
+    public List<String> warnings() {
+        if (!state.isUsed() || !leads()) {
+            return List.of();
+        }
+        List<OutboxAndTimerState.Pending> late = state.pending().stream()
+                .filter(this::isLate)
+                .sorted(Comparator.comparingLong(pending -> pending.oldest().timeMillis()))
+                .toList();
+        List<String> warnings = new ArrayList<>();
+        late.stream().limit(MAX_LISTED).map(this::describe).forEach(warnings::add);
+        if (late.size() > MAX_LISTED) {
+            warnings.add("the effects for " + (late.size() - MAX_LISTED) + " more topics and groups wait too");
+        }
+        List<Gap> open = gaps();
+        if (!open.isEmpty()) {
+            warnings.add("its messages to \"" + open.get(0).recipient() + "\""
+                    + (open.size() > 1 ? " and " + (open.size() - 1) + " more groups" : "")
+                    + " have a gap since a restore, a recovery or a changed rule; `cluster effects` lists all gaps");
+        }
+        OutboxAndTimerState.Counts counts = state.counts();
+        StoredWork stored = storedWork();
+        Duration overdue = overdue(counts, stored);
+        if (overdue.compareTo(PATIENCE) > 0) {
+            warnings.add("a timer has been due for "
+                    + overdue.toSeconds() + " s"
+                    + (isCopyHeld()
+                            ? ": " + InterGroupMessageSender.HELD
+                            : limits.backlog.isFull()
+                                    ? ", and waits until fewer events and messages are pending"
+                                    : ""));
+        }
+        if (machine != null) {
+            warnings.addAll(machine.warnings());
+        }
+        if (stored.parked() > 0) {
+            warnings.add("timers or messages have failed or are paused, and are parked: " + stored.parked()
+                    + ". Failed ones are retried with backoff; `coracle entities parked` lists them");
+        }
+        for (OutboxAndTimerMemoryLimits.Part part : List.of(limits.backlog, limits.timers, limits.received)) {
+            if (part.fill() >= WARNING_FILL) {
+                warnings.add(part.describe()
+                        + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));
+            }
+        }
+        // Warn that the space for idempotency keys is nearly full, unless the oldest key expired a while ago. Expired
+        // keys may be kept until new keys need their space, so they are no cause for concern.
+        if (limits.keys.fill() >= WARNING_FILL
+                && since(counts.firstExpiryMillis()).compareTo(PATIENCE) < 0) {
+            warnings.add(limits.keys.describe() + "; there it refuses new keys until old ones expire");
+        }
+        return warnings;
+    }
+
+    private boolean isLate(OutboxAndTimerState.Pending pending) {
+        return since(pending.oldest().timeMillis())
+                        .compareTo(problemOf(pending.address()).isEmpty() ? PATIENCE : FAILED_PATIENCE)
+                > 0;
+    }
+
+    private String reasonFor(OutboxAndTimerState.Pending pending) {
+        String problem = problemOf(pending.address());
+        if (problem.isEmpty()) {
+            problem = pending.address().kind() == OutboxAddress.Kind.TOPIC ? SLOW_PUBLISHER : SLOW_GROUP;
+        }
+        return problem;
+    }
+
+    /** Returns whether the last delivery attempt for a backlog has failed, according to a leader's status. */
+    public static boolean hasFailed(EffectsStatus.Backlog backlog) {
+        return !List.of("", SLOW_PUBLISHER, SLOW_GROUP).contains(backlog.problem());
+    }
+
+    private String describe(OutboxAndTimerState.Pending pending) {
+        return nameOf(pending.address()) + " wait (" + pending.count() + ", the oldest for "
+                + since(pending.oldest().timeMillis()).toSeconds() + " s): " + reasonFor(pending);
+    }
+
+    static String nameOf(OutboxAddress address) {
+        return (address.kind() == OutboxAddress.Kind.TOPIC ? "the events of \"" : "the messages to \"") + address.name()
+                + "\"";
+    }
+
+    /**
+     * Returns the failure for a command that is refused because a memory limit has been reached. If undelivered events
+     * and messages are the cause, the error names the topic or recipient with the largest backlog.
+     */
+    Failure overloaded(OutboxAndTimerMemoryLimits.Part full) {
+        String cause = full.equals(limits.backlog)
+                ? state.pending().stream()
+                        .max(Comparator.comparingLong(OutboxAndTimerState.Pending::bytes))
+                        .map(largest -> "; " + describe(largest))
+                        .orElse("")
+                : "";
+        return ReplyCallbacks.failure(Failure.Kind.OVERLOADED, "the group is full: " + full.describe() + cause);
+    }
+}

@@ -1,0 +1,51 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The single thread on which a leader processes its effects. The thread is created on first use, and never runs
+ * application code.
+ */
+public final class OutboxAndTimerThread implements AutoCloseable {
+    private final Supplier<World.Worker> factory;
+
+    /** The worker thread, or null before its first use. This field and {@link #closed} are guarded by {@code this}. */
+    private World.@Nullable Worker worker;
+
+    private boolean closed;
+
+    public OutboxAndTimerThread(Supplier<World.Worker> factory) {
+        this.factory = factory;
+    }
+
+    synchronized void schedule(Runnable task, long delayNanos) {
+        if (!closed) {
+            worker = worker == null ? factory.get() : worker;
+            worker.schedule(task, delayNanos);
+        }
+    }
+
+    /**
+     * Returns a {@code Reply} that any thread may complete. Completing it runs {@code next} or {@code onFailure} on the
+     * effect processing thread.
+     */
+    <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
+        return ReplyCallbacks.<T>of(
+                result -> schedule(() -> next.accept(result), 0),
+                failure -> schedule(() -> onFailure.accept(failure), 0));
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (worker != null) {
+            worker.close();
+        }
+    }
+}

@@ -1,0 +1,449 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.Codec;
+import dev.coracle.CommandRefusedException;
+import dev.coracle.EntryInfo;
+import dev.coracle.StateMachine;
+import dev.coracle.effects.ActiveStateMachine;
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.Returned;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.raft.Check;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies the log entries that manage events, messages, timers and idempotency keys. The outcome depends only on the
+ * log, and not on this member's settings or clock.
+ */
+public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
+        implements OutboxAndTimerStateHandler<C, R> {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final OutboxAndTimerState state = new OutboxAndTimerState();
+    private final Codec<C> codec;
+    private final MemberLogger log;
+    private final IdempotentCommandApplier<R> keys;
+    private final UnaryOperator<String> names;
+    private final SideEffectDivergenceDetector detector;
+
+    /** The state machine, if its commands have effects; otherwise null. */
+    private final @Nullable ActiveStateMachine<C, R> active;
+
+    /**
+     * Whether the application has used effects (events, messages and timers) since the cluster's first command,
+     * according to its settings.
+     */
+    private final boolean activeFromStart;
+
+    private long term;
+
+    /** Whether the state machine has applied a command or restored a snapshot. */
+    private volatile boolean hasHistory;
+
+    public OutboxAndTimerEntryApplier(MemberConfiguration<C, R, ?> settings) {
+        this(settings, VerifiedLogRangeStore.NONE);
+    }
+
+    public OutboxAndTimerEntryApplier(MemberConfiguration<C, R, ?> settings, VerifiedLogRangeStore agreements) {
+        detector = new SideEffectDivergenceDetector(state, settings.applicationVersion, settings.group, agreements);
+        codec = settings.commands;
+        log = new MemberLogger(settings.group);
+        keys = new IdempotentCommandApplier<>(state, settings.results, log);
+        names = settings.names;
+        active = settings.machine instanceof ActiveStateMachine<C, R> machine ? machine : null;
+        activeFromStart = active != null && settings.effectsSince == 0;
+    }
+
+    public OutboxAndTimerState state() {
+        return state;
+    }
+
+    public SideEffectDivergenceDetector detector() {
+        return detector;
+    }
+
+    /** Returns whether the state machine has applied a command or restored a snapshot. Thread-safe. */
+    public boolean hasHistory() {
+        return hasHistory;
+    }
+
+    @Override
+    public MemberLogger log() {
+        return log;
+    }
+
+    @Override
+    public void onEntry(long entryTerm) {
+        term = entryTerm;
+    }
+
+    @Override
+    public void afterEntry(long index) {
+        if (state.used) {
+            state.appliedIndex = index;
+        }
+        if (state.digests.isEntryTouched()) {
+            boolean isNews;
+            synchronized (state) {
+                isNews = state.digests.endEntry(index);
+            }
+            if (isNews) {
+                state.onUnrecorded.run();
+            }
+        }
+    }
+
+    @Override
+    public void beforeCommand(EntryInfo entry) {
+        if (!hasHistory) {
+            hasHistory = true;
+            requireFittingMachine();
+        }
+        if (state.closure.untilMillis() != 0 && state.isClosed(millisOf(entry))) {
+            throw new CommandRefusedException(OutboxAndTimerState.CLOSED);
+        }
+    }
+
+    private void requireFittingMachine() {
+        if (active == null && state.origin.active()) {
+            throw new MismatchException(
+                    "state machine: it is no ActiveStateMachine, but the commands of its cluster have effects."
+                            + " Start the version of the application that has them");
+        }
+        if (hasHistory && activeFromStart && !state.origin.active()) {
+            throw new MismatchException(
+                    names.apply("effectsSince") + ": is missing, but this cluster has run without effects."
+                            + " Raise " + names.apply("applicationVersion") + ", and set " + names.apply("effectsSince")
+                            + " to that version, so that effects begin when all members have it");
+        }
+    }
+
+    @Override
+    public R run(StateMachine<C, R> machine, C command, EntryInfo entry) {
+        if (active == null) {
+            return machine.apply(command, entry);
+        }
+        SideEffectCollector<C> recorder = new SideEffectCollector<>(state, codec, entry, term);
+        try {
+            R result = machine.apply(command, entry.withEffects(recorder));
+            recorder.commit();
+            return result;
+        } finally {
+            recorder.close();
+        }
+    }
+
+    @Override
+    public @Nullable Object apply(EntryInfo entry, byte[] data, Commands<R> commands) {
+        Object result = null;
+        try {
+            OutboxAndTimerLogEntry decoded = OutboxAndTimerLogEntry.decode(data);
+            if (decoded instanceof OutboxAndTimerLogEntry.Keyed keyed) {
+                result = keys.apply(entry, term, keyed, commands);
+            } else if (decoded instanceof OutboxAndTimerLogEntry.Receive message) {
+                result = receive(entry, message, commands);
+            } else if (decoded instanceof OutboxAndTimerLogEntry.Fire
+                    || decoded instanceof OutboxAndTimerLogEntry.FireTimer) {
+                result = fire(entry, decoded, commands);
+            } else if (decoded instanceof OutboxAndTimerLogEntry.Digest digest) {
+                compare(digest, entry.index());
+            } else if (decoded instanceof OutboxAndTimerLogEntry.StartRecording
+                    || decoded instanceof OutboxAndTimerLogEntry.StartNormalizing) {
+                detector.start();
+                synchronized (state) {
+                    state.digests.start(entry.index());
+                    state.used = true;
+                    if (decoded instanceof OutboxAndTimerLogEntry.StartNormalizing) {
+                        state.normalizing = true;
+                    }
+                }
+            } else {
+                change(entry, decoded);
+                requireFittingMachine();
+            }
+        } catch (MalformedException e) {
+            throw Check.fail("entry %d cannot be read: %s", entry.index(), e.getMessage());
+        }
+        state.changed();
+        return result;
+    }
+
+    private void compare(OutboxAndTimerLogEntry.Digest entry, long index) {
+        if (state.digests.isNext(entry)) {
+            // Compare this member's effects with the logged digest before marking them as recorded. A leader carries
+            // out effects as soon as they are marked, so a mismatch must be detected first.
+            detector.onDigest(entry, index, state.digests.agreesWith(entry));
+            synchronized (state) {
+                state.digests.recordTo(entry.last());
+            }
+        }
+    }
+
+    private void change(EntryInfo info, OutboxAndTimerLogEntry entry) throws MalformedException {
+        long index = info.index();
+        synchronized (state) {
+            EventSourceIdentity origin = state.origin;
+            if (entry instanceof OutboxAndTimerLogEntry.Begin begin) {
+                begin(begin, origin);
+            } else if (entry instanceof OutboxAndTimerLogEntry.ExpireKeys expire) {
+                keys.expire(millisOf(info), expire.limit());
+            } else if (!origin.hasBegun()) {
+                LOG.debug("entry {} has no effect, since effects have not begun", index);
+            } else if (entry instanceof OutboxAndTimerLogEntry.Acknowledge acknowledge) {
+                state.marks.raise(acknowledge.mark(), index);
+                acknowledge.ids().forEach(state.outboxes::acknowledge);
+            } else if (entry instanceof OutboxAndTimerLogEntry.Resolve resolve) {
+                state.outboxes.resolve(resolve.recipient(), resolve.shards());
+            } else if (entry instanceof OutboxAndTimerLogEntry.Bind bind) {
+                state.outboxes.resolve(bind.recipient(), bind.shards());
+                state.outboxes.bind(bind.recipient(), bind.binding());
+            } else if (entry instanceof OutboxAndTimerLogEntry.Abandon abandon) {
+                abandon(info, abandon);
+            } else if (entry instanceof OutboxAndTimerLogEntry.CloseGroup close) {
+                state.closure = close;
+            } else if (entry instanceof OutboxAndTimerLogEntry.CloseGap gap) {
+                state.marks.raise(gap.received().mark(), index);
+                if (new EffectId(term, index, 0).isAfter(gap.received().last())) {
+                    state.outboxes.closeGap(gap);
+                }
+            } else if (entry instanceof OutboxAndTimerLogEntry.Release release) {
+                state.origin =
+                        new EventSourceIdentity(origin.identity(), origin.group(), origin.active(), release.cluster());
+            } else {
+                OutboxQueue outbox = state.outboxes
+                        .all()
+                        .get(OutboxAddress.ofGroup(((OutboxAndTimerLogEntry.AcceptGap) entry).group()));
+                if (outbox != null) {
+                    outbox.acceptGap();
+                }
+            }
+        }
+    }
+
+    /**
+     * Handles a recipient that does not exist, by bouncing its pending messages back to this group, which sent them.
+     * Each bounced message is stored as a timer, so that it is later applied as a separate command. A pending message
+     * that is itself a bounce is dropped.
+     */
+    private void abandon(EntryInfo entry, OutboxAndTimerLogEntry.Abandon abandon) throws MalformedException {
+        String reason = state.outboxes.recipients().containsKey(abandon.recipient())
+                ? MessagePayload.RECIPIENT_DELETED
+                : "there is no such group; create it first";
+        int position = 0;
+        for (PendingSideEffect item : state.outboxes.abandon(abandon.recipient(), abandon.binding(), abandon.last())) {
+            MessagePayload message = MessagePayload.decode(item.payload());
+            if (!message.isReturn()) {
+                state.mayHaveAbandoned = true;
+                EffectId id = new EffectId(term, entry.index(), position++);
+                byte[] payload = MessagePayload.returnOf(message.body(), abandon.recipient(), reason, 0)
+                        .encode();
+                state.timers.put(new PendingSideEffect(id, millisOf(entry), TimerNameCodec.OF_RETURN + id, payload));
+                state.digests.add(SideEffectChecksumBuffer.of('r', id.position(), abandon.recipient(), 0));
+            }
+        }
+    }
+
+    private void begin(OutboxAndTimerLogEntry.Begin begin, EventSourceIdentity before) {
+        boolean same = before.hasBegunAs(begin.group());
+        if (!same) {
+            state.pending().stream()
+                    .filter(each -> each.address().kind() != OutboxAddress.Kind.TOPIC)
+                    .forEach(each -> LOG.warn(
+                            "\"{}\" is a copy of \"{}\", and does not send that group's pending messages to \"{}\": {}",
+                            begin.group(),
+                            before.group(),
+                            each.address().name(),
+                            each.count()));
+            state.outboxes.dropMessages();
+            state.received.clear();
+        }
+        state.origin = new EventSourceIdentity(
+                same ? before.identity() : begin.identity(),
+                begin.group(),
+                before.active() || begin.active(),
+                before.active() ? before.publishingCluster() : begin.cluster());
+        state.used = true;
+    }
+
+    /**
+     * Applies a log entry that requests the firing of a timer. Returns true if a timer fired, and false if no pending
+     * timer qualified.
+     */
+    private boolean fire(EntryInfo entry, OutboxAndTimerLogEntry fire, Commands<R> commands) throws MalformedException {
+        PendingSideEffect timer = takeTimer(fire, millisOf(entry));
+        if (timer == null) {
+            return false;
+        }
+        if (timer.name().startsWith(TimerNameCodec.OF_RETURN)) {
+            takeReturn(entry, MessagePayload.decode(timer.payload()), commands);
+            return true;
+        }
+        try {
+            // Pass a copy, because the state machine may modify the bytes while a snapshot still has to write them.
+            commands.apply(entry, timer.payload().clone());
+        } catch (CommandRefusedException e) {
+            countRefusal(entry, timer, e);
+        }
+        return true;
+    }
+
+    private @Nullable PendingSideEffect takeTimer(OutboxAndTimerLogEntry fire, long nowMillis) {
+        synchronized (state) {
+            if (state.isClosed(nowMillis)) {
+                return null;
+            }
+            if (fire instanceof OutboxAndTimerLogEntry.FireTimer named) {
+                return named.dueMillis() <= nowMillis ? state.timers.take(named) : null;
+            }
+            return state.timers.takeDue(nowMillis);
+        }
+    }
+
+    /**
+     * Counts a refused timer. Refusals are logged at exponentially growing intervals, because an application may refuse
+     * timers routinely.
+     */
+    private void countRefusal(EntryInfo entry, PendingSideEffect timer, CommandRefusedException refusal) {
+        long count;
+        synchronized (state) {
+            count = ++state.refusedTimers;
+        }
+        if (Long.bitCount(count) == 1 || LOG.isDebugEnabled()) {
+            String text = (TimerNameCodec.shown(timer.name()) + ": " + refusal.getMessage()).replaceAll("\\p{Cc}", " ");
+            LOG.info(
+                    "entry {} of \"{}\" refuses the timer {} ({} since the start)",
+                    entry.index(),
+                    state.origin.group(),
+                    text,
+                    count);
+        }
+    }
+
+    private DeliveryReceipt receive(EntryInfo entry, OutboxAndTimerLogEntry.Receive receive, Commands<R> commands)
+            throws MalformedException {
+        Check.that(state.origin.hasBegun(), "entry %d is a message, and effects have not begun", entry.index());
+        boolean isNext;
+        synchronized (state) {
+            state.marks.raise(receive.mark(), entry.index());
+            EffectId last = state.received.getOrDefault(receive.sender(), EffectId.NONE);
+            isNext = receive.id().isAfter(last)
+                    && !state.isClosed(millisOf(entry))
+                    && (receive.predecessor() == null || last.equals(receive.predecessor()));
+            if (isNext) {
+                state.received.put(receive.sender(), receive.id());
+            }
+        }
+        if (isNext) {
+            MessagePayload message = MessagePayload.decode(receive.message());
+            if (message.isReturn()) {
+                takeReturn(entry, message, commands);
+            } else if (!receive.refusal().isEmpty()) {
+                queueReturn(entry, receive.senderName(), message, receive.refusal());
+            } else {
+                try {
+                    commands.apply(entry, message.body());
+                } catch (CommandRefusedException e) {
+                    queueReturn(entry, receive.senderName(), message, e.getMessage());
+                }
+            }
+        }
+        return state.receiptFor(receive.sender());
+    }
+
+    /**
+     * Queues a refused message for return to its sender. Messages are routed to shards by their key hash. The returned
+     * message gets the sender's shard number as its key hash, so it reaches the sending shard, in order with the other
+     * messages to that shard.
+     */
+    private void queueReturn(EntryInfo entry, String sender, MessagePayload refused, String reason) {
+        long shard = GroupNames.numberOf(sender);
+        MessagePayload message =
+                MessagePayload.returnOf(refused.body(), GroupNames.setOf(state.origin.group()), reason, shard);
+        PendingSideEffect item =
+                new PendingSideEffect(new EffectId(term, entry.index(), 0), millisOf(entry), "", message.encode());
+        synchronized (state) {
+            state.outboxes.add(state.outboxes.addressOf(GroupNames.setOf(sender), shard), item);
+            state.digests.add(SideEffectChecksumBuffer.of('r', 0, sender, 0));
+        }
+    }
+
+    private void takeReturn(EntryInfo entry, MessagePayload message, Commands<R> commands) throws MalformedException {
+        Returned returned = message.returned();
+        synchronized (state) {
+            state.returned++;
+            state.digests.add(0);
+        }
+        try {
+            Optional<byte[]> answer = commands.onReturned(
+                    entry,
+                    returned,
+                    () -> active == null
+                            ? Optional.empty()
+                            : active.onReturned(returned).map(codec::encode));
+            if (answer.isPresent()) {
+                commands.apply(entry, answer.get());
+            } else {
+                warn(entry, returned, "onReturned has no command for it");
+            }
+        } catch (CommandRefusedException e) {
+            warn(entry, returned, "its return is refused too: " + e.getMessage());
+        }
+    }
+
+    private void warn(EntryInfo entry, Returned returned, String why) {
+        String text = (returned + "; " + why).replaceAll("\\p{Cc}", " ");
+        LOG.warn("entry {} of \"{}\" drops {}", entry.index(), state.origin.group(), text);
+    }
+
+    static long millisOf(EntryInfo entry) {
+        return entry.time().orElse(Instant.EPOCH).toEpochMilli();
+    }
+
+    /**
+     * Returns whether a snapshot may be taken now. Snapshots must wait in these cases:
+     *
+     * <ul>
+     *   <li>The application has always used effects (events, messages and timers), but the log entry that enables them
+     *       has not been applied yet. A snapshot would then wrongly suggest that the application once ran without
+     *       effects.
+     *   <li>The effects that this member produced differ from those recorded in the log.
+     *   <li>This member has restarted, and is still comparing its effects with the log.
+     * </ul>
+     */
+    @Override
+    public boolean mayPin() {
+        return (!activeFromStart || state.origin.active()) && detector.mayPin(state.recordedIndex());
+    }
+
+    @Override
+    public StateMachine.@Nullable PinnedState pin() {
+        return state.used ? state.pin() : null;
+    }
+
+    @Override
+    public void restore(@Nullable InputStream data) throws IOException {
+        Check.that(data != null || !state.used, "a snapshot without effects follows entries with effects");
+        if (data != null) {
+            state.clear();
+            state.restore(data);
+        }
+        if (state.isRecording()) {
+            detector.onRestore();
+        }
+        hasHistory = true;
+        requireFittingMachine();
+        state.replaced();
+    }
+}

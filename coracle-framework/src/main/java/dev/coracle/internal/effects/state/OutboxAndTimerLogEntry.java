@@ -1,0 +1,379 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.state.EntryEnvelope;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data of a log entry about effects. It is encoded as the kind {@link EntryEnvelope#EFFECTS}, a type number, and the
+ * type's fields.
+ */
+public sealed interface OutboxAndTimerLogEntry {
+    byte[] encode();
+
+    /**
+     * Enables effects for a group, and assigns its {@link EventSourceIdentity}, the ID under which it sends events and
+     * messages. A second entry of this type is ignored, unless the group is a copy that was restored under another
+     * name. Such a copy takes the new ID. It also drops its pending messages, because the original group delivers them.
+     */
+    record Begin(long identity, String group, boolean active, long cluster) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(1).int64(identity)
+                    .text(group)
+                    .bool(active)
+                    .int64(cluster)
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * A command with an idempotency key.
+     *
+     * @param expiryMillis the key's expiry time, which the leader sets; 0 in a request
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Safe: equals() is never called on these records.
+    record Keyed(long expiryMillis, byte[] key, byte[] command) implements OutboxAndTimerLogEntry {
+        private static final int TYPE = 2;
+        private static final int EXPIRY_OFFSET = 2;
+        private static final int KEY_OFFSET = EXPIRY_OFFSET + Long.BYTES + Integer.BYTES;
+
+        @Override
+        public byte[] encode() {
+            return ByteBuffer.allocate(KEY_OFFSET + key.length + command.length)
+                    .put((byte) EntryEnvelope.EFFECTS)
+                    .put((byte) TYPE)
+                    .putLong(expiryMillis)
+                    .putInt(key.length)
+                    .put(key)
+                    .put(command)
+                    .array();
+        }
+
+        /** Returns a copy of an encoded entry with the given expiry time. */
+        public static byte[] withExpiry(byte[] data, long expiryMillis) {
+            return ByteBuffer.wrap(data.clone())
+                    .putLong(EXPIRY_OFFSET, expiryMillis)
+                    .array();
+        }
+
+        /**
+         * Returns the idempotency key in an encoded entry, converted to the string form that {@link PendingSideEffect} uses
+         * for names.
+         */
+        public static String nameIn(byte[] data) {
+            int length = ByteBuffer.wrap(data).getInt(KEY_OFFSET - Integer.BYTES);
+            return PendingSideEffect.nameOf(Arrays.copyOfRange(data, KEY_OFFSET, KEY_OFFSET + length));
+        }
+
+        @Override
+        public String toString() {
+            return "key " + new String(key, StandardCharsets.UTF_8);
+        }
+    }
+
+    /**
+     * Fires the earliest timer, if it is due at the entry's time. Late or duplicate entries therefore cannot reorder or
+     * repeat a timer.
+     */
+    record Fire() implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(3).toByteArray();
+        }
+    }
+
+    /**
+     * Removes delivered events or messages from the outboxes in {@code ids}, up to the ID given for each outbox. Before
+     * that, raises the group's {@linkplain BackupBarriers backup mark} to {@code mark}. The mark is the number of the
+     * latest backup, and keeps a backup of several groups consistent.
+     */
+    record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            ByteWriter out = start(4).int64(mark).int32(ids.size());
+            ids.forEach((address, id) -> PendingSideEffect.writeId(
+                    id, out.int8(address.kind().number()).text(address.name())));
+            return out.toByteArray();
+        }
+    }
+
+    /** Records how many shards a recipient has; 0 for a single group. */
+    record Resolve(String recipient, int shards) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(5).text(recipient).int32(shards).toByteArray();
+        }
+    }
+
+    /**
+     * Applies a {@link MessagePayload} from another group, but only if it is the next message of its sender.
+     *
+     * @param predecessor the sender's previous message; null if this message may follow any earlier one
+     * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
+     */
+    @SuppressWarnings("ArrayRecordComponent") // Safe: equals() is never called on these records.
+    record Receive(
+            long mark,
+            long sender,
+            String senderName,
+            @Nullable EffectId predecessor,
+            EffectId id,
+            String refusal,
+            byte[] message)
+            implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            ByteWriter out = start(6).int64(mark).int64(sender).text(senderName).bool(predecessor != null);
+            if (predecessor != null) {
+                PendingSideEffect.writeId(predecessor, out);
+            }
+            return PendingSideEffect.writeId(id, out)
+                    .text(refusal)
+                    .rest(message)
+                    .toByteArray();
+        }
+
+        @Override
+        public String toString() {
+            return "message " + id + " from " + senderName + (refusal.isEmpty() ? "" : ", refused: " + refusal);
+        }
+    }
+
+    /**
+     * Resumes event publishing, which is suspended after a restore. {@code cluster} is the ID of the restored cluster.
+     * The special ID {@link EventSourceIdentity#HELD_COPY} has the opposite meaning: it suspends the effects of a
+     * group that was restored under another name.
+     */
+    record Release(long cluster) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(7).int64(cluster).toByteArray();
+        }
+    }
+
+    /**
+     * Accepts any gap in the messages to a group, so that the recipient accepts the next message regardless of which
+     * one it received last.
+     */
+    record AcceptGap(String group) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(8).text(group).toByteArray();
+        }
+    }
+
+    /**
+     * Records which group a recipient's name refers to, and the recipient's number of shards as in {@link Resolve}. If
+     * the name is already bound to a newer group, that binding is kept. Requires data format version (format level) 7.
+     */
+    record Bind(String recipient, int shards, RecipientNameBinding binding) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return binding.write(start(9).text(recipient).int32(shards)).toByteArray();
+        }
+    }
+
+    /**
+     * Returns the pending messages for a nonexistent recipient to this group as undeliverable, and removes the record
+     * of the recipient. The entry is ignored if the recipient's name is no longer bound to the group in
+     * {@code binding}. Requires data format version (format level) 7.
+     *
+     * @param last the ID of the last message to return. Used only if the recipient has never been seen to exist. Later
+     *     messages stay pending, because the recipient may have been created in the meantime.
+     */
+    record Abandon(String recipient, RecipientNameBinding binding, EffectId last) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return PendingSideEffect.writeId(last, binding.write(start(10).text(recipient)))
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Switches a group to data format version (format level) 8. From then on, the leader writes digests of the
+     * commands' effects to the log. Entry types with a higher type number than this one appear only in groups at level
+     * 8 or above.
+     */
+    record StartRecording() implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(11).toByteArray();
+        }
+    }
+
+    /**
+     * The leader's {@linkplain SideEffectChecksumBuffer digest} of the effects of the entries after {@code after}, up to and
+     * including {@code last}.
+     *
+     * @param applicationVersion the leader's application version
+     */
+    record Digest(long after, long last, long digest, int applicationVersion) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(12)
+                    .int64(after)
+                    .int64(last)
+                    .int64(digest)
+                    .int32(applicationVersion)
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Fires a named timer, unless the timer was canceled or replaced, or another timer must fire first. The entry's
+     * result is whether the timer fired.
+     *
+     * @param index the index of the entry that scheduled the timer
+     * @param dueMillis the timer's due time on the leader
+     * @param firstMillis the due time of the leader's earliest timer
+     * @param knownIndex the log index up to which the leader had seen all scheduled timers when it proposed this entry
+     */
+    record FireTimer(String name, long index, long dueMillis, long firstMillis, long knownIndex)
+            implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(13)
+                    .bytes(PendingSideEffect.bytesOf(name))
+                    .int64(index)
+                    .int64(dueMillis)
+                    .int64(firstMillis)
+                    .int64(knownIndex)
+                    .toByteArray();
+        }
+
+        /**
+         * Returns whether the given timer, which is due earlier, must fire before this entry's timer. The result is
+         * false only if this entry shows that the leader does not have the earlier timer. That can happen if the leader
+         * runs different application code. The leader would never fire such a timer, so it must not block other timers.
+         */
+        boolean waitsFor(PendingSideEffect earlier) {
+            return earlier.id().index() > knownIndex
+                    || (firstMillis <= earlier.timeMillis() && earlier.timeMillis() <= dueMillis);
+        }
+
+        @Override
+        public String toString() {
+            return "timer " + TimerNameCodec.shown(name) + " of entry " + index;
+        }
+    }
+
+    /** Removes up to {@code limit} idempotency keys that have expired at the entry's time. */
+    record ExpireKeys(int limit) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(14).int32(limit).toByteArray();
+        }
+    }
+
+    /**
+     * Resumes message delivery to a group that disagrees with this group about the last message delivered. Each message
+     * names its predecessor. After this entry, the next message names {@code received} instead of {@code delivered}, so
+     * that the recipient accepts it.
+     *
+     * @param received the last message that the recipient has received from this group
+     */
+    record CloseGap(String group, EffectId delivered, DeliveryReceipt received) implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return received.write(PendingSideEffect.writeId(delivered, start(15).text(group)))
+                    .toByteArray();
+        }
+    }
+
+    /**
+     * Makes a group refuse new work before its deletion. Commands, timers and messages are not applied if their entry's
+     * time is before {@code untilMillis}.
+     *
+     * @param cluster the group's cluster ID when this entry was written. A group that is restored from a backup gets a
+     *     different ID. Its leader notices the difference, and lets the group accept work again.
+     */
+    record CloseGroup(long untilMillis, long cluster) implements OutboxAndTimerLogEntry {
+        public static final CloseGroup OPEN = new CloseGroup(0, 0);
+
+        @Override
+        public byte[] encode() {
+            return start(16).int64(untilMillis).int64(cluster).toByteArray();
+        }
+    }
+
+    /**
+     * Switches a group to data format version (format level) 9. From then on, {@link SideEffectCollector} puts each
+     * command's effects in a canonical order. As at level 8, the leader also writes digests of the effects to the log.
+     */
+    record StartNormalizing() implements OutboxAndTimerLogEntry {
+        @Override
+        public byte[] encode() {
+            return start(17).toByteArray();
+        }
+    }
+
+    private static ByteWriter start(int type) {
+        return new ByteWriter().int8(EntryEnvelope.EFFECTS).int8(type);
+    }
+
+    static OutboxAndTimerLogEntry decode(byte[] data) throws MalformedException {
+        ByteReader in = new ByteReader(data);
+        ByteReader.require(in.int8("kind") == EntryEnvelope.EFFECTS, "kind", "must be that of effects");
+        int type = in.int8("type");
+        OutboxAndTimerLogEntry entry = switch (type) {
+            case 1 -> new Begin(in.int64("identity"), in.text("group"), in.bool("active"), in.int64("cluster"));
+            case Keyed.TYPE -> new Keyed(in.int64("expiry"), in.bytes("key"), in.rest());
+            case 3 -> new Fire();
+            case 4 -> new Acknowledge(in.int64("mark"), readIds(in));
+            case 5 -> new Resolve(in.text("recipient"), in.int32("shards"));
+            case 6 ->
+                new Receive(
+                        in.int64("mark"),
+                        in.int64("sender"),
+                        in.text("senderName"),
+                        in.bool("hasPredecessor") ? PendingSideEffect.readId(in) : null,
+                        PendingSideEffect.readId(in),
+                        in.text("refusal"),
+                        in.rest());
+            case 7 -> new Release(in.int64("cluster"));
+            case 8 -> new AcceptGap(in.text("group"));
+            case 9 -> new Bind(in.text("recipient"), in.int32("shards"), RecipientNameBinding.read(in));
+            case 10 -> new Abandon(in.text("recipient"), RecipientNameBinding.read(in), PendingSideEffect.readId(in));
+            case 11 -> new StartRecording();
+            case 12 -> new Digest(in.int64("after"), in.int64("last"), in.int64("digest"), in.int32("version"));
+            case 13 ->
+                new FireTimer(
+                        PendingSideEffect.nameOf(in.bytes("name")),
+                        in.int64("index"),
+                        in.int64("due"),
+                        in.int64("first"),
+                        in.int64("known"));
+            case 14 -> new ExpireKeys(in.int32("limit"));
+            case 15 -> new CloseGap(in.text("group"), PendingSideEffect.readId(in), DeliveryReceipt.read(in));
+            case 16 -> new CloseGroup(in.int64("until"), in.int64("cluster"));
+            case 17 -> new StartNormalizing();
+            default ->
+                throw new MalformedException(
+                        "type",
+                        type + " is not known here; a newer version of the framework wrote it, so update this node");
+        };
+        in.end("entry");
+        return entry;
+    }
+
+    private static Map<OutboxAddress, EffectId> readIds(ByteReader in) throws MalformedException {
+        Map<OutboxAddress, EffectId> ids = new TreeMap<>();
+        for (int left = in.count("ids", 1); left > 0; left--) {
+            OutboxAddress.Kind kind = OutboxAddress.Kind.of(in.int8("kind"));
+            if (kind == null) {
+                throw new MalformedException("kind", "it is not known here, update this node");
+            }
+            ids.put(new OutboxAddress(kind, in.text("name")), PendingSideEffect.readId(in));
+        }
+        return ids;
+    }
+}

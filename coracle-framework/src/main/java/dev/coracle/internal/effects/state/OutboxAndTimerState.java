@@ -1,0 +1,538 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.StateMachine;
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.state.ChunkedSnapshotSection;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replicated state of a group's effects: its pending events, messages and timers, and its idempotency keys. Only
+ * {@link OutboxAndTimerEntryApplier} modifies it, on the applier thread and under this object's lock. That lock is never held
+ * while application code runs. The public methods may be called from any thread.
+ */
+public final class OutboxAndTimerState {
+    /** The error message with which a group refuses commands while it is being deleted. */
+    public static final String CLOSED = "the group is being deleted";
+
+    private static final int FIRST_VERSION = 1;
+
+    /**
+     * The snapshot format version that also records which group each recipient name refers to. It is written only if
+     * there is at least one such record.
+     */
+    private static final int WITH_BINDINGS = 2;
+
+    /**
+     * The snapshot format version that also stores the digests (checksums) of the group's effects, and whether the
+     * group refuses input because it is being deleted. It is written once the group has applied a
+     * {@link OutboxAndTimerLogEntry.StartRecording} entry.
+     */
+    private static final int WITH_DIGESTS = 3;
+
+    /**
+     * The snapshot format version that is written once the group has applied a {@link OutboxAndTimerLogEntry.StartNormalizing}
+     * entry. It has the same layout as version 3.
+     */
+    private static final int NORMALIZING = 4;
+
+    private static final int MAX_DESCRIBED = 5;
+
+    /** The estimated heap usage of the backlog, the timers and the idempotency keys, in bytes. */
+    public record Sizes(long backlog, long timers, long keys) {
+        public static final Sizes NONE = new Sizes(0, 0, 0);
+    }
+
+    /**
+     * The oldest unsent events or messages of an outbox.
+     *
+     * @param predecessor the ID of the event or message that precedes the first item
+     * @param acceptsGap whether the receiver should accept the first item even if it has not received that predecessor
+     * @param mark the sender's {@linkplain BackupBarriers backup mark}, which is the number of its latest consistent
+     *     backup
+     * @param items the events or messages; never empty
+     */
+    public record Batch(
+            OutboxAddress address,
+            EventSourceIdentity origin,
+            EffectId predecessor,
+            boolean acceptsGap,
+            long mark,
+            List<PendingSideEffect> items) {
+        public EffectId last() {
+            return items.get(items.size() - 1).id();
+        }
+    }
+
+    /** Describes the undelivered events or messages in one outbox. Created only for outboxes that are not empty. */
+    public record Pending(OutboxAddress address, int count, long bytes, PendingSideEffect oldest, EffectId newest) {}
+
+    /**
+     * The counters that an {@code EffectsStatus} reports. {@code firstTimerMillis} is {@link Long#MAX_VALUE} if there
+     * are no timers, and so is {@code firstExpiryMillis} if there are no idempotency keys.
+     */
+    public record Counts(
+            int timers, long firstTimerMillis, int keys, long firstExpiryMillis, long returned, long refusedTimers) {}
+
+    GroupOutboxRegistry outboxes = new GroupOutboxRegistry();
+    DueTimeOrderedSet timers = new DueTimeOrderedSet();
+    DueTimeOrderedSet keys = new DueTimeOrderedSet();
+    BackupBarriers marks = new BackupBarriers(0);
+    volatile SideEffectChecksumBuffer digests = new SideEffectChecksumBuffer();
+
+    volatile OutboxAndTimerLogEntry.CloseGroup closure = OutboxAndTimerLogEntry.CloseGroup.OPEN;
+
+    /** The number of timer commands that the state machine has refused since this member started. Not replicated. */
+    long refusedTimers;
+
+    /**
+     * The ID of the last message received from each sending group. The key is the number that identifies the sending
+     * group.
+     */
+    final NavigableMap<Long, EffectId> received = new TreeMap<>();
+
+    long returned;
+
+    /**
+     * Whether this group may have given up on messages because their recipient was deleted. Such messages are returned
+     * to the sender. The flag is not stored in snapshots, so its value after restoring one is only an estimate.
+     */
+    volatile boolean mayHaveAbandoned;
+
+    /**
+     * The index of the last applied log entry. It is 0 until the group starts to use events, messages or timers, and is
+     * also 0 directly after a snapshot has been restored.
+     */
+    volatile long appliedIndex;
+
+    volatile EventSourceIdentity origin = EventSourceIdentity.NONE;
+
+    /**
+     * Whether the group has used effects or idempotency keys. Until then, its snapshots keep the format of earlier
+     * releases.
+     */
+    volatile boolean used;
+
+    volatile boolean normalizing;
+
+    private volatile Sizes sizes = Sizes.NONE;
+    private LongConsumer onChange = growthBytes -> {};
+    Runnable onUnrecorded = () -> {};
+
+    /**
+     * Sets the listener that is called on the applier thread after each change, with the number of bytes added. Must be
+     * called before the applier runs.
+     */
+    public void onChange(LongConsumer listener) {
+        onChange = listener;
+    }
+
+    /**
+     * Sets the listener that is called on the applier thread when {@link #nextDigest} has a new log entry to propose.
+     * Must be called before the applier runs.
+     */
+    public void onUnrecorded(Runnable listener) {
+        onUnrecorded = listener;
+    }
+
+    /** Updates the sizes and notifies the listener after a change. Called without the lock. */
+    void changed() {
+        Sizes before = sizes;
+        Sizes after = measure();
+        sizes = after;
+        onChange.accept(Math.max(0, after.backlog - before.backlog)
+                + Math.max(0, after.timers - before.timers)
+                + Math.max(0, after.keys - before.keys));
+    }
+
+    /**
+     * Recomputes the memory usage after a snapshot was restored, and calls the {@code onChange} listener. The listener
+     * is told that 0 bytes were added, because the restored data does not come from a single command.
+     */
+    void replaced() {
+        sizes = measure();
+        onChange.accept(0);
+    }
+
+    private Sizes measure() {
+        return new Sizes(outboxes.bytes(), timers.bytes(), keys.bytes());
+    }
+
+    public boolean isUsed() {
+        return used;
+    }
+
+    /** Returns whether the group logs digests of its effects, which it does from format level 8 on. */
+    public boolean isRecording() {
+        return digests.isOn();
+    }
+
+    /**
+     * Returns whether the group has switched to format level 9, in which each command's effects are put in a canonical
+     * order.
+     */
+    public boolean isNormalizing() {
+        return normalizing;
+    }
+
+    /**
+     * Returns the log index up to which a digest (checksum) of the emitted events, messages and timers has been
+     * recorded in the log.
+     */
+    public long recordedIndex() {
+        return digests.recorded();
+    }
+
+    /**
+     * Returns a log entry with the digest (checksum) of the events, messages and timers that no logged digest covers
+     * yet, or null if there are none.
+     */
+    public synchronized OutboxAndTimerLogEntry.@Nullable Digest nextDigest(int applicationVersion) {
+        return digests.next(applicationVersion);
+    }
+
+    public boolean isClosed(long nowMillis) {
+        long untilMillis = closure.untilMillis();
+        return untilMillis != 0 && nowMillis < untilMillis;
+    }
+
+    public OutboxAndTimerLogEntry.CloseGroup closure() {
+        return closure;
+    }
+
+    public EventSourceIdentity origin() {
+        return origin;
+    }
+
+    public Sizes sizes() {
+        return sizes;
+    }
+
+    public synchronized Counts counts() {
+        return new Counts(
+                timers.size(), timers.firstMillis(), keys.size(), keys.firstMillis(), returned, refusedTimers);
+    }
+
+    public synchronized List<OutboxAddress> pendingAddresses() {
+        List<OutboxAddress> found = new ArrayList<>();
+        outboxes.all().forEach((address, outbox) -> {
+            if (outbox.size() > 0) {
+                found.add(address);
+            }
+        });
+        return found;
+    }
+
+    public synchronized List<Pending> pending() {
+        List<Pending> found = new ArrayList<>();
+        outboxes.all().forEach((address, outbox) -> {
+            if (outbox.size() > 0) {
+                found.add(new Pending(
+                        address, outbox.size(), outbox.bytes(), outbox.get(0), outbox.before(outbox.size())));
+            }
+        });
+        return found;
+    }
+
+    /**
+     * Returns a short description of pending events, messages and timers, for an error message. It covers those created
+     * by log entries with an index greater than {@code after} and at most {@code last}.
+     */
+    synchronized String describePending(long after, long last) {
+        Predicate<PendingSideEffect> isInRange =
+                item -> after < item.id().index() && item.id().index() <= last;
+        List<String> found = new ArrayList<>();
+        outboxes.all().forEach((address, outbox) -> {
+            long count = IntStream.range(0, outbox.size())
+                    .mapToObj(outbox::get)
+                    .filter(isInRange)
+                    .count();
+            if (count > 0) {
+                found.add(count
+                        + (address.kind() == OutboxAddress.Kind.TOPIC ? " event(s) of " : " message(s) to ")
+                        + address.name());
+            }
+        });
+        timers.stream()
+                .filter(isInRange)
+                .limit(MAX_DESCRIBED)
+                .forEach(timer -> found.add("timer " + TimerNameCodec.shown(timer.name()) + " at "
+                        + Instant.ofEpochMilli(timer.timeMillis())));
+        String text = String.join(", ", found.subList(0, Math.min(found.size(), MAX_DESCRIBED)));
+        return found.isEmpty() ? "nothing" : MessagePayload.shortened(text).replaceAll("\\p{Cc}", " ");
+    }
+
+    /**
+     * Returns the next batch of events or messages to send from an outbox, or null if there is nothing to send. The
+     * batch starts after the ID {@code sent}, and ends as soon as its size reaches {@code maxBytes}. It includes only
+     * items whose digest (checksum) has been recorded in the log.
+     */
+    public synchronized @Nullable Batch batchAfter(OutboxAddress address, EffectId sent, long maxBytes) {
+        OutboxQueue outbox = outboxes.all().get(address);
+        if (outbox == null) {
+            return null;
+        }
+        int first = outbox.placeAfter(sent);
+        List<PendingSideEffect> items = new ArrayList<>();
+        long bytes = 0;
+        for (int place = first;
+                place < outbox.size() && digests.covers(outbox.get(place)) && bytes < maxBytes;
+                place++) {
+            items.add(outbox.get(place));
+            bytes += outbox.get(place).bytes();
+        }
+        return items.isEmpty()
+                ? null
+                : new Batch(
+                        address,
+                        origin,
+                        outbox.before(first),
+                        first == 0 && outbox.acceptsGap(),
+                        marks.current(),
+                        items);
+    }
+
+    /**
+     * Returns the names of the message recipients that this group has resolved. A recipient is resolved once the log
+     * records whether it is a single group or a set of shards, and how many shards it has.
+     */
+    public synchronized List<String> recipients() {
+        return List.copyOf(outboxes.recipients().keySet());
+    }
+
+    /**
+     * Returns the names of all groups and shard sets that this group has addressed messages to, even if they have not
+     * been found to exist. From format level 7 on, the result also includes those that have sent messages to this
+     * group.
+     */
+    public synchronized Set<String> partners() {
+        Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
+        outboxes.all().keySet().stream()
+                .filter(address -> address.kind() == OutboxAddress.Kind.UNRESOLVED)
+                .forEach(address -> names.add(address.name()));
+        return names;
+    }
+
+    /**
+     * Returns the stored binding from a message recipient's name to the actual group with that name, or null if this
+     * group has not looked up the name yet.
+     */
+    public synchronized @Nullable RecipientNameBinding bindingOf(String recipient) {
+        return outboxes.recipients().containsKey(recipient) ? outboxes.bindingOf(recipient) : null;
+    }
+
+    public synchronized boolean hasPending(OutboxAddress address) {
+        return outboxes.size(address) > 0;
+    }
+
+    public synchronized boolean hasPendingMessages(String recipient) {
+        return outboxes.hasPending(recipient);
+    }
+
+    /**
+     * Returns the number of messages that this group has refused and has yet to return to {@code sender}, which names a
+     * group or a set of shards.
+     */
+    public synchronized long countReturns(String sender) {
+        return outboxes.countReturns(sender);
+    }
+
+    /** Returns the timers that may fire now, in firing order. */
+    public synchronized List<PendingSideEffect> dueTimers(long nowMillis, int limit) {
+        return timers.first(limit, timer -> timer.timeMillis() <= nowMillis && digests.covers(timer));
+    }
+
+    public synchronized List<PendingSideEffect> firstTimers(int limit) {
+        return timers.first(limit, timer -> true);
+    }
+
+    public synchronized long countUpTo(OutboxAddress address, EffectId id) {
+        OutboxQueue outbox = outboxes.all().get(address);
+        return outbox == null ? 0 : outbox.placeAfter(id);
+    }
+
+    /**
+     * Returns the highest ID that is at most {@code id} among the messages addressed to {@code group}. If {@code group}
+     * has already acknowledged a later message, returns the ID of the last acknowledged message instead. Passing
+     * {@link EffectId#NONE} therefore always returns the last acknowledged ID.
+     */
+    public synchronized EffectId lastMessageUpTo(String group, EffectId id) {
+        OutboxQueue outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
+        return outbox == null ? EffectId.NONE : outbox.lastUpTo(id);
+    }
+
+    public synchronized boolean acceptsGap(String group) {
+        OutboxQueue outbox = outboxes.all().get(OutboxAddress.ofGroup(group));
+        return outbox != null && outbox.acceptsGap();
+    }
+
+    public synchronized MessageDeliveryPositions positions() {
+        Map<String, EffectId> delivered = new TreeMap<>();
+        outboxes.all().forEach((address, outbox) -> {
+            if (address.kind() == OutboxAddress.Kind.GROUP) {
+                delivered.put(address.name(), outbox.before(0));
+            }
+        });
+        return new MessageDeliveryPositions(origin.identity(), delivered, new TreeMap<>(received));
+    }
+
+    public synchronized long expiredKeyBytes(long nowMillis) {
+        return keys.bytesDue(nowMillis);
+    }
+
+    /** Returns whether an idempotency key is stored and has not expired. */
+    public synchronized boolean hasKey(String name, long nowMillis) {
+        PendingSideEffect key = keys.get(name);
+        return key != null && key.timeMillis() > nowMillis;
+    }
+
+    /**
+     * Returns an acknowledgment for the given sending group. It contains the ID of the last message that this group has
+     * received from that sender.
+     */
+    public synchronized DeliveryReceipt receiptFor(long sender) {
+        return new DeliveryReceipt(received.getOrDefault(sender, EffectId.NONE), marks.current());
+    }
+
+    /**
+     * Calls {@code reader} under this object's lock and returns its result, provided that this member has applied the
+     * log entry at {@code index}. Returns null if it has not.
+     */
+    public synchronized <T> @Nullable T ifApplied(long index, Supplier<T> reader) {
+        return appliedIndex >= index ? reader.get() : null;
+    }
+
+    public boolean mayHaveAbandoned() {
+        return mayHaveAbandoned;
+    }
+
+    public synchronized long mark() {
+        return marks.current();
+    }
+
+    /**
+     * Returns the index of this group's last log entry that belongs in the cluster-wide backup with sequence number
+     * {@code mark}. See {@link BackupBarriers#lastIndexBefore}.
+     */
+    public synchronized OptionalLong lastIndexBefore(long mark) {
+        return marks.lastIndexBefore(mark);
+    }
+
+    /** Captures the state for a snapshot by copying references to the immutable effects. Applier thread only. */
+    StateMachine.PinnedState pin() {
+        EventSourceIdentity pinnedOrigin = origin;
+        long mark = marks.current();
+        long returnedCount = returned;
+        Map<Long, EffectId> senders = new TreeMap<>(received);
+        Map<String, RecipientNameBinding> bindings = new TreeMap<>(outboxes.bindings);
+        List<OutboxAndTimerSnapshotSection> sections = List.of(outboxes.pin(), timers.pin(), keys.pin());
+        int version = normalizing
+                ? NORMALIZING
+                : isRecording() ? WITH_DIGESTS : bindings.isEmpty() ? FIRST_VERSION : WITH_BINDINGS;
+        OutboxAndTimerSnapshotSection pinnedDigests = digests.pin();
+        OutboxAndTimerLogEntry.CloseGroup pinnedClosure = closure;
+        return target -> {
+            DataOutputStream out = ChunkedSnapshotSection.writeTo(target);
+            out.writeByte(version);
+            pinnedOrigin.write(out);
+            out.writeLong(mark);
+            out.writeLong(returnedCount);
+            out.writeInt(senders.size());
+            for (Map.Entry<Long, EffectId> sender : senders.entrySet()) {
+                out.writeLong(sender.getKey());
+                PendingSideEffect.writeId(sender.getValue(), out);
+            }
+            for (OutboxAndTimerSnapshotSection section : sections) {
+                section.write(out);
+            }
+            if (version >= WITH_BINDINGS) {
+                out.writeInt(bindings.size());
+                for (Map.Entry<String, RecipientNameBinding> bound : bindings.entrySet()) {
+                    out.writeUTF(bound.getKey());
+                    out.writeLong(bound.getValue().cluster());
+                    out.writeLong(bound.getValue().group());
+                    out.writeLong(bound.getValue().senderCluster());
+                }
+            }
+            if (version >= WITH_DIGESTS) {
+                pinnedDigests.write(out);
+                out.writeLong(pinnedClosure.untilMillis());
+                out.writeLong(pinnedClosure.cluster());
+            }
+            out.close();
+        };
+    }
+
+    /** Discards the effects, to free the heap before a snapshot is read. */
+    synchronized void clear() {
+        outboxes = new GroupOutboxRegistry();
+        timers = new DueTimeOrderedSet();
+        keys = new DueTimeOrderedSet();
+        received.clear();
+        appliedIndex = 0;
+    }
+
+    /** Reads a snapshot. The lock is not held while reading, because the node's loop needs it for the status. */
+    void restore(InputStream source) throws IOException {
+        DataInputStream in = ChunkedSnapshotSection.readFrom(source);
+        int version = in.readUnsignedByte();
+        if (version < FIRST_VERSION || version > NORMALIZING) {
+            throw new IOException(
+                    "the snapshot's effects have version " + version + ", which is not known here, update this node");
+        }
+        OutboxAndTimerState read = new OutboxAndTimerState();
+        read.normalizing = version >= NORMALIZING;
+        read.origin = EventSourceIdentity.read(in);
+        read.marks = new BackupBarriers(in.readLong());
+        read.returned = in.readLong();
+        for (int left = in.readInt(); left > 0; left--) {
+            read.received.put(in.readLong(), PendingSideEffect.readId(in));
+        }
+        read.outboxes.read(in);
+        read.timers.read(in);
+        read.keys.read(in);
+        for (int left = version >= WITH_BINDINGS ? in.readInt() : 0; left > 0; left--) {
+            read.outboxes.bindings.put(
+                    in.readUTF(), new RecipientNameBinding(in.readLong(), in.readLong(), in.readLong()));
+        }
+        if (version >= WITH_DIGESTS) {
+            read.digests.read(in);
+            read.closure = new OutboxAndTimerLogEntry.CloseGroup(in.readLong(), in.readLong());
+        }
+        if (in.read() >= 0) {
+            throw new IOException("bytes follow the end of the snapshot's effects");
+        }
+        adopt(read);
+    }
+
+    private synchronized void adopt(OutboxAndTimerState read) {
+        outboxes = read.outboxes;
+        timers = read.timers;
+        keys = read.keys;
+        marks = read.marks;
+        digests = read.digests;
+        normalizing = read.normalizing;
+        closure = read.closure;
+        received.putAll(read.received);
+        returned = read.returned;
+        mayHaveAbandoned = returned > 0 || timers.size() > 0;
+        origin = read.origin;
+        used = true;
+    }
+}

@@ -1,0 +1,181 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.raft.Check;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds a digest (hash) of each command's effects until the leader has recorded that digest in the log. Members compare
+ * digests to verify that they computed the same events, messages and timers. A digest covers each effect's ID, its
+ * topic or recipient, and a timer's name and due time. It omits the payloads, whose encodings may change. The digest
+ * function is part of the log format. Not thread-safe.
+ */
+final class SideEffectChecksumBuffer {
+    /**
+     * The maximum number of commands whose effect digests can wait to be recorded in the log. The limit is reached only
+     * if a leader logs commands but no digests. The waiting digests are then dropped without being verified.
+     */
+    private static final int MAX_COMMANDS = 1 << 18;
+
+    private record OfCommand(long index, long digest) {}
+
+    /**
+     * The digests that are not yet recorded in the log. Their log indexes are ascending, and greater than
+     * {@link #recorded}.
+     */
+    private final Deque<OfCommand> open = new ArrayDeque<>();
+
+    /**
+     * The log index up to which the effects of all entries are covered by digests in the log. It is 0 until the group
+     * has switched to format level 8, which introduced digests.
+     */
+    private volatile long recorded;
+
+    /**
+     * The index of the last fully applied log entry that could have produced effects, whether or not it did. An entry
+     * without effects counts because members must also agree that it produced none.
+     */
+    private volatile long last;
+
+    // The next two fields describe the log entry that is being applied: whether add() was called for it, and its digest
+    // so far. Only the applier thread accesses them.
+    private boolean touched;
+    private long current;
+
+    /** Returns the digest of one effect. The digest of an entry is the sum over its effects. */
+    static long of(char kind, int position, String name, long number) {
+        return mix(mix(mix((long) kind << Integer.SIZE | position) + name.hashCode()) + number);
+    }
+
+    /** Mixes the bits of a value with the finalizer of SplitMix64. */
+    private static long mix(long value) {
+        long bits = (value ^ (value >>> 30)) * 0xbf58_476d_1ce4_e5b9L;
+        bits = (bits ^ (bits >>> 27)) * 0x94d0_49bb_1331_11ebL;
+        return bits ^ (bits >>> 31);
+    }
+
+    void start(long index) {
+        if (!isOn()) {
+            recorded = index;
+            last = index;
+        }
+    }
+
+    boolean isOn() {
+        return recorded != 0;
+    }
+
+    long recorded() {
+        return recorded;
+    }
+
+    /**
+     * Returns whether an event, message or timer may be delivered or fired. That is allowed once the digest of the
+     * command that produced it is in the log. It is always allowed if the group does not log digests.
+     */
+    boolean covers(PendingSideEffect effect) {
+        return !isOn() || effect.id().index() <= recorded;
+    }
+
+    /**
+     * Adds one effect's digest to the digest of the log entry that is being applied. Pass 0 to record that the
+     * application was called but produced no effects.
+     */
+    void add(long digest) {
+        if (isOn()) {
+            touched = true;
+            current += digest;
+        }
+    }
+
+    boolean isEntryTouched() {
+        return touched;
+    }
+
+    /**
+     * Stores the digest of the log entry that has just been applied. Returns true if the caller must wake the leader's
+     * background worker, which writes digests to the log.
+     */
+    boolean endEntry(long index) {
+        Check.that(index > last, "the effects of entry %d follow those of %d", index, last);
+        if (open.size() == MAX_COMMANDS) {
+            open.clear();
+            recorded = last;
+        }
+        boolean isNews = !isOpen() || (current != 0 && open.isEmpty());
+        if (current != 0) {
+            open.add(new OfCommand(index, mix(current + index)));
+        }
+        last = index;
+        touched = false;
+        current = 0;
+        return isNews;
+    }
+
+    boolean isOpen() {
+        return last != recorded;
+    }
+
+    /**
+     * Builds a log entry that covers all digests that are not in the log yet. Returns null if there are no such
+     * digests.
+     */
+    OutboxAndTimerLogEntry.@Nullable Digest next(int applicationVersion) {
+        return !isOpen() ? null : new OutboxAndTimerLogEntry.Digest(recorded, last, sumTo(last), applicationVersion);
+    }
+
+    /**
+     * Returns whether the given digest entry starts exactly where the digests already in the log end. If not, the entry
+     * is stale or a duplicate.
+     */
+    boolean isNext(OutboxAndTimerLogEntry.Digest entry) {
+        return isOn() && entry.after() == recorded;
+    }
+
+    /** Returns whether this member's effects match the given digest entry. */
+    boolean agreesWith(OutboxAndTimerLogEntry.Digest entry) {
+        return sumTo(entry.last()) == entry.digest();
+    }
+
+    private long sumTo(long index) {
+        return open.stream()
+                .takeWhile(command -> command.index <= index)
+                .mapToLong(OfCommand::digest)
+                .sum();
+    }
+
+    void recordTo(long index) {
+        while (!open.isEmpty() && open.getFirst().index <= index) {
+            open.removeFirst();
+        }
+        recorded = index;
+        last = Math.max(last, index);
+    }
+
+    OutboxAndTimerSnapshotSection pin() {
+        long pinnedRecorded = recorded;
+        long pinnedLast = last;
+        List<OfCommand> pinned = List.copyOf(open);
+        return out -> {
+            out.writeLong(pinnedRecorded);
+            out.writeLong(pinnedLast);
+            out.writeInt(pinned.size());
+            for (OfCommand command : pinned) {
+                out.writeLong(command.index);
+                out.writeLong(command.digest);
+            }
+        };
+    }
+
+    void read(DataInputStream in) throws IOException {
+        recorded = in.readLong();
+        last = in.readLong();
+        for (int left = in.readInt(); left > 0; left--) {
+            open.add(new OfCommand(in.readLong(), in.readLong()));
+        }
+    }
+}

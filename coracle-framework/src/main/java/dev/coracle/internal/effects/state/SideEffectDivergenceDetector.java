@@ -1,0 +1,209 @@
+package dev.coracle.internal.effects.state;
+
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects that this member's effects (the events, messages and timers that commands produce) differ from the effect
+ * checksums (digests) in the log.
+ *
+ * <p>If the member's effects matched the same digest before a restart, then its application has changed, and the member
+ * refuses to start. In all other cases the member keeps running, and records a {@link Mismatch}.
+ *
+ * <p>Only the accessors may be called from outside the applier thread.
+ */
+public final class SideEffectDivergenceDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+    private static final String GUIDE =
+            "See \"If a rule has changed by mistake\" in docs/guide/upgrades.md of Coracle's documentation";
+
+    /**
+     * An unresolved difference between this member's effects (events, messages and timers) and their checksums
+     * (digests) in the log. While the difference exists, the member carries out no effects, takes no snapshot, and does
+     * not record later digests as matched. Nothing wrong is persisted, so restarting the member with the correct
+     * application resolves the difference.
+     *
+     * @param firstIndex the log index of the first digest that differed
+     * @param latest the latest digest that differed
+     * @param latestIndex the log index of {@code latest}
+     */
+    public record Mismatch(long firstIndex, OutboxAndTimerLogEntry.Digest latest, long latestIndex) {}
+
+    private final OutboxAndTimerState state;
+    private final int ownVersion;
+    private final String group;
+    private final VerifiedLogRangeStore store;
+
+    /**
+     * The range of log entries for which this member's effects have matched the digests in the log. Null until the
+     * group starts to log digests.
+     */
+    private volatile VerifiedLogRangeStore.@Nullable Range agreed;
+
+    /**
+     * Whether a range of matched digests was stored when this member started. An operator can delete the stored range
+     * to make the member accept effects that differ from the log.
+     */
+    private boolean hadRange;
+
+    private volatile @Nullable Mismatch mismatch;
+    private volatile List<String> warnings = List.of();
+    private Runnable onMismatch = () -> {};
+
+    SideEffectDivergenceDetector(OutboxAndTimerState state, int ownVersion, String group, VerifiedLogRangeStore store) {
+        this.state = state;
+        this.ownVersion = ownVersion;
+        this.group = group;
+        this.store = store;
+    }
+
+    /**
+     * Sets the listener that runs when this member's effects start to differ from the digests in the log. This method
+     * must be called before the applier thread starts.
+     */
+    public void onMismatch(Runnable listener) {
+        onMismatch = listener;
+    }
+
+    /**
+     * Loads the stored range of log entries for which this member's effects have already been verified against the
+     * log's checksums (digests). Called when the group starts to write such digests to its log.
+     */
+    void start() {
+        if (agreed == null) {
+            agreed = store.read();
+            hadRange = agreed().last() != 0;
+        }
+    }
+
+    /**
+     * Clears any mismatch after a snapshot was restored, because the snapshot has replaced the effects that differed
+     * from the log.
+     */
+    void onRestore() {
+        start();
+        mismatch = null;
+        warnings = List.of();
+    }
+
+    /**
+     * Returns whether a snapshot may be taken. Snapshots are forbidden while this member's effects differ from their
+     * checksums (digests) in the log. After a restart, they are also forbidden until the member has rechecked every
+     * digest that it had checked before the restart.
+     */
+    boolean mayPin(long recordedIndex) {
+        return mismatch == null && recordedIndex >= agreed().last();
+    }
+
+    void onDigest(OutboxAndTimerLogEntry.Digest digest, long index, boolean agrees) {
+        if (!agrees) {
+            onDifference(digest, index);
+        } else if (mismatch == null && digest.last() > agreed().last()) {
+            setAgreed(agreed().after(), digest.last());
+        }
+    }
+
+    private void onDifference(OutboxAndTimerLogEntry.Digest digest, long index) {
+        // Refuse to start if this member matched the digest before its restart, because its application must have
+        // changed. The exception is an application that is older than the one that wrote the digest. That indicates a
+        // rollback, where the earlier match was made by the newer application.
+        if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
+            throw new OutboxAndTimerStateHandler.MismatchException(describe(digest)
+                    + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"
+                    + " again, and let the new rule depend on EntryInfo.requiredApplicationVersion(). If this application is the right one, "
+                    + adviceToAccept() + GUIDE);
+        }
+        Mismatch open = mismatch;
+        if (open != null) {
+            mismatch = new Mismatch(open.firstIndex, digest, index);
+        } else if (digest.last() > agreed().after() || ownVersion > digest.applicationVersion()) {
+            mismatch = new Mismatch(index, digest, index);
+            warn(describe(digest)
+                    + "This member still votes, but withholds its effects and takes no snapshot. If it was upgraded,"
+                    + " start the previous application again. If it is the only voter and this application is the right one, "
+                    + adviceToAccept());
+            onMismatch.run();
+        } else if (warnings.isEmpty()) {
+            warnOfAcceptance(digest);
+        }
+    }
+
+    /**
+     * Returns whether this member may continue with its own effects when no voter's effects match the given digest
+     * (checksum) in the log. The result depends on this member's application version, compared with the version that
+     * wrote the digest:
+     *
+     * <ul>
+     *   <li>An older version may continue.
+     *   <li>A newer version may not, because the upgrade has changed the effects and must be rolled back.
+     *   <li>The same version may continue, unless this member is the only voter and therefore wrote the digest itself.
+     *       An operator can override this by deleting the member's record of matched digests.
+     * </ul>
+     */
+    public boolean mayAccept(OutboxAndTimerLogEntry.Digest digest, boolean isOnlyVoter) {
+        return ownVersion < digest.applicationVersion()
+                || (ownVersion == digest.applicationVersion() && !(isOnlyVoter && hadRange));
+    }
+
+    /**
+     * Resolves the current mismatch by treating this member's effects (events, messages and timers) as correct,
+     * although they differ from the checksums in the log. The member resumes carrying out effects, and keeps reporting
+     * a warning.
+     */
+    public void accept() {
+        OutboxAndTimerLogEntry.Digest digest = Objects.requireNonNull(mismatch).latest;
+        setAgreed(digest.last(), Math.max(digest.last(), agreed().last()));
+        warnOfAcceptance(digest);
+        mismatch = null;
+    }
+
+    private void setAgreed(long after, long last) {
+        VerifiedLogRangeStore.Range range = new VerifiedLogRangeStore.Range(after, last);
+        store.write(range);
+        agreed = range;
+    }
+
+    private void warnOfAcceptance(OutboxAndTimerLogEntry.Digest digest) {
+        warn(describe(digest)
+                + "No voter matched the log, so this member has accepted the difference. Effects may have been repeated"
+                + " or lost: check `cluster effects` and `cluster verify`. ");
+    }
+
+    private void warn(String text) {
+        warnings = List.of(text + GUIDE);
+        LOG.error("{}{}", group.isEmpty() ? "" : "\"" + group + "\": ", warnings.get(0));
+    }
+
+    private String describe(OutboxAndTimerLogEntry.Digest digest) {
+        return "this application (version " + ownVersion + ") gives the entries " + (digest.after() + 1) + " to "
+                + digest.last() + " other effects than the log records (version " + digest.applicationVersion()
+                + "). Pending from them here: " + state.describePending(digest.after(), digest.last())
+                + ". This also happens to an unchanged application whose effects depend on the order of a set or map, a setting, a clock"
+                + " or randomness. ";
+    }
+
+    private String adviceToAccept() {
+        return "delete " + store.location() + " and start again. ";
+    }
+
+    public VerifiedLogRangeStore.Range agreed() {
+        return Objects.requireNonNullElse(agreed, VerifiedLogRangeStore.Range.EMPTY);
+    }
+
+    public int ownVersion() {
+        return ownVersion;
+    }
+
+    public @Nullable Mismatch mismatch() {
+        return mismatch;
+    }
+
+    public List<String> warnings() {
+        return warnings;
+    }
+}

@@ -1,0 +1,148 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.Gap;
+import dev.coracle.effects.GapReport;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
+import dev.coracle.internal.effects.state.MessageDeliveryPositions;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.rpc.RpcCalls;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Finds message gaps, which are disagreements between a sending and a receiving group about which messages have been
+ * delivered. An instance is used once, on the root group's worker.
+ *
+ * <p>The search first asks every group which messages it has sent and received. Asking only the senders would not be
+ * enough, because a sender that was restored from a backup may have forgotten a recipient. The groups respond at
+ * different times, so a mismatch between their responses is only a suspected gap. The search then asks each sender to
+ * compare its state with each suspected recipient, and to report the confirmed gaps.
+ */
+final class MessageGapFinder {
+    private final GroupLeaderTaskSender leaders;
+    private final GroupCatalogueState catalogue;
+    private final Predicate<GroupMetadata> isRestored;
+    private final Map<String, MessageDeliveryPositions> positions = new TreeMap<>();
+    private final Set<Gap> gaps =
+            new TreeSet<>(Comparator.comparing(Gap::sender).thenComparing(Gap::recipient));
+    private final Map<String, String> problems = new TreeMap<>();
+
+    MessageGapFinder(
+            GroupLeaderTaskSender leaders, GroupCatalogueState catalogue, Predicate<GroupMetadata> isRestored) {
+        this.leaders = leaders;
+        this.catalogue = catalogue;
+        this.isRestored = isRestored;
+    }
+
+    void run(boolean accepts, long deadlineNanos, Consumer<GapReport> next) {
+        Runnable report = () -> next.accept(new GapReport(List.copyOf(gaps), problems, hasGoneGroups()));
+        Runnable last = accepts ? () -> leaders.sendAll(acceptances(), deadlineNanos, report) : report;
+        leaders.sendAll(
+                inquiries(),
+                leaders.partOf(deadlineNanos, 2),
+                () -> leaders.sendAll(comparisons(), leaders.partOf(deadlineNanos, accepts ? 2 : 1), last));
+    }
+
+    private boolean hasGoneGroups() {
+        Set<Long> living = positions.values().stream()
+                .map(MessageDeliveryPositions::identity)
+                .collect(Collectors.toSet());
+        return positions.values().stream()
+                .anyMatch(known -> catalogue.deleted() > 0
+                        || (problems.isEmpty()
+                                && !living.containsAll(known.received().keySet())));
+    }
+
+    private List<GroupLeaderTaskSender.Request<MessageDeliveryPositions>> inquiries() {
+        if (catalogue.groups().values().stream().noneMatch(isRestored)) {
+            return List.of();
+        }
+        return catalogue.groups().values().stream()
+                .map(row -> request(
+                        row.name(),
+                        OutboxAndTimerQueryTask.positionsOf(row.name()),
+                        answer -> positions.put(row.name(), answer)))
+                .toList();
+    }
+
+    private List<GroupLeaderTaskSender.Request<EffectsStatus>> comparisons() {
+        Map<Long, Set<String>> recipients = new HashMap<>();
+        positions.forEach((group, known) -> known.received()
+                .keySet()
+                .forEach(sender -> recipients
+                        .computeIfAbsent(sender, absent -> new TreeSet<>())
+                        .add(group)));
+        List<GroupLeaderTaskSender.Request<EffectsStatus>> requests = new ArrayList<>();
+        Consumer<EffectsStatus> collect = status -> gaps.addAll(status.gaps());
+        positions.forEach((sender, known) -> {
+            Set<String> others = new TreeSet<>(known.delivered().keySet());
+            if (isRestored(sender) && !others.isEmpty()) {
+                // Also request the sender's status, which is where it reports gaps with recipients that no longer
+                // exist.
+                requests.add(request(sender, OutboxAdminTask.of(OutboxAdminTask.Action.STATUS, "", 0), collect));
+            }
+            others.addAll(recipients.getOrDefault(known.identity(), Set.of()));
+            others.stream()
+                    .filter(recipient -> isDoubtful(sender, known, recipient))
+                    .forEach(recipient -> requests.add(request(
+                            sender, OutboxAdminTask.of(OutboxAdminTask.Action.COMPARE, recipient, 0), collect)));
+        });
+        return requests;
+    }
+
+    private boolean isDoubtful(String sender, MessageDeliveryPositions sent, String recipient) {
+        MessageDeliveryPositions other = positions.get(recipient);
+        return other != null
+                && (isRestored(sender) || isRestored(recipient))
+                && !sent.delivered()
+                        .getOrDefault(recipient, EffectId.NONE)
+                        .equals(other.received().getOrDefault(sent.identity(), EffectId.NONE));
+    }
+
+    private boolean isRestored(String group) {
+        return isRestored.test(catalogue.require(group));
+    }
+
+    /**
+     * Returns one request per message gap, which tells the sending group to accept the gap and resume delivery. Clears
+     * {@code gaps}, and adds each gap back when its request succeeds, so that the set ends up with the accepted gaps
+     * only.
+     */
+    private List<GroupLeaderTaskSender.Request<EffectsStatus>> acceptances() {
+        List<Gap> found = List.copyOf(gaps);
+        gaps.clear();
+        return found.stream()
+                .map(gap -> request(
+                        gap.sender(),
+                        OutboxAdminTask.of(OutboxAdminTask.Action.ACCEPT_GAP, gap.recipient(), 0),
+                        status -> gaps.add(gap)))
+                .toList();
+    }
+
+    private <T> GroupLeaderTaskSender.Request<T> request(String group, LeaderTask<T> task, Consumer<T> onAnswer) {
+        return new GroupLeaderTaskSender.Request<>(
+                catalogue.require(group),
+                task,
+                onAnswer,
+                failure -> problems.put(
+                        group,
+                        RpcCalls.isUnknownKind(task.kind(), failure.text())
+                                ? "its leader is older than level 8"
+                                : ReplicaMetadata.namingHosts(failure.text())));
+    }
+}

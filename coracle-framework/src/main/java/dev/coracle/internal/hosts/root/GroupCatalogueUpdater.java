@@ -1,0 +1,216 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.World;
+import dev.coracle.internal.backup.GroupCatalogueChangeDelayer;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.node.Failure;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Applies requested changes to the catalogue, with retries. Thread-safe. Callbacks run on the root group's worker. */
+public final class GroupCatalogueUpdater {
+    /** Chooses the catalogue command that carries out a requested change, given the catalogue's current state. */
+    public interface Decision {
+        /**
+         * Returns the command to propose, or null if the catalogue needs no further change. This method is called again
+         * if the catalogue changed before the command was applied, or if the command's outcome is unknown.
+         *
+         * @throws IllegalArgumentException to refuse the requested change
+         */
+        @Nullable
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers);
+    }
+
+    private final Supplier<GroupCatalogueState> catalogue;
+    private final RaftNodeHolder root;
+    private final CommandSender<GroupCatalogueCommand, String> commands;
+    private final HostPlacementInfoCollector survey;
+    private final World.Worker worker;
+    private final RequestTimer timer;
+    private final MemberTiming timing;
+    private final GroupCatalogueChangeDelayer hold;
+
+    GroupCatalogueUpdater(
+            Supplier<GroupCatalogueState> catalogue,
+            RaftNodeHolder root,
+            CommandSender<GroupCatalogueCommand, String> commands,
+            HostPlacementInfoCollector survey,
+            World.Worker worker,
+            RequestTimer timer,
+            MemberTiming timing) {
+        this.catalogue = catalogue;
+        this.root = root;
+        this.commands = commands;
+        this.survey = survey;
+        this.worker = worker;
+        this.timer = timer;
+        this.timing = timing;
+        hold = new GroupCatalogueChangeDelayer(timing, worker);
+    }
+
+    public GroupCatalogueChangeDelayer hold() {
+        return hold;
+    }
+
+    public GroupCatalogueState state() {
+        return catalogue.get();
+    }
+
+    public MemberTiming timing() {
+        return timing;
+    }
+
+    /**
+     * Runs a task on the worker thread after a delay. The task is dropped if the host stops. A request that depends on
+     * the task must therefore wrap its reply with {@link #bounded}, which fails the reply in that case.
+     */
+    public void schedule(Runnable task, long delayNanos) {
+        worker.schedule(task, delayNanos);
+    }
+
+    /**
+     * Returns a wrapper that completes {@code reply} at most once. The wrapper fails the reply if the deadline passes
+     * or the host stops.
+     */
+    public <T> Reply<T> bounded(long deadlineNanos, Reply<T> reply) {
+        CompletableFuture<Runnable> outcome = new CompletableFuture<>();
+        var unused = outcome.thenAccept(Runnable::run);
+        Reply<T> once = ReplyCallbacks.of(
+                result -> outcome.complete(() -> reply.done(result)),
+                failure -> outcome.complete(() -> reply.failed(failure)));
+        if (root.hasStopped()) {
+            once.failed(root.notRunning());
+        }
+        timer.schedule(
+                () -> once.failed(ReplyCallbacks.failure(
+                        Failure.Kind.TIMED_OUT,
+                        (root.hasStopped() ? "the host has stopped" : "the hosts have not finished in time")
+                                + "; repeat the request")),
+                Math.max(0, deadlineNanos - timing.nanoTime()));
+        return once;
+    }
+
+    /**
+     * Replies with this host's catalogue once it has all changes made before this call. Fails without a majority of the
+     * hosts.
+     */
+    public void catchUp(long deadlineNanos, Reply<GroupCatalogueState> reply) {
+        RaftNode node = root.get();
+        if (root.hasStopped()) {
+            reply.failed(root.notRunning());
+        } else if (node == null) {
+            // The root group's node starts only after the other initial hosts have confirmed this host's ID. Retry
+            // until then.
+            retry(deadlineNanos, reply, root.notRunning());
+        } else {
+            Failure alone = ReplyCallbacks.failure(
+                    Failure.Kind.NO_LEADER, MemberIds.nameOf(root.id()) + " reaches no majority of the hosts");
+            node.read(
+                    deadlineNanos,
+                    ReplyCallbacks.of(
+                            index -> worker.execute(() -> reply.done(state())),
+                            failure -> worker.execute(() -> retry(deadlineNanos, reply, alone))));
+        }
+    }
+
+    private void retry(long deadlineNanos, Reply<GroupCatalogueState> reply, Failure otherwise) {
+        if (deadlineNanos - timing.nanoTime() > timing.tickNanos()) {
+            worker.schedule(() -> catchUp(deadlineNanos, reply), timing.tickNanos());
+        } else {
+            reply.failed(otherwise);
+        }
+    }
+
+    /**
+     * Collects the placement information of all hosts, and passes it to {@code next}. If {@code next} throws,
+     * {@code reply} fails with a refusal.
+     */
+    void survey(Reply<?> reply, Consumer<HostPlacementInfoSet> next) {
+        survey.ask(answers -> {
+            try {
+                next.accept(answers);
+            } catch (RuntimeException impossible) {
+                reply.failed(ReplyCallbacks.refused(String.valueOf(impossible.getMessage())));
+            }
+        });
+    }
+
+    /**
+     * Makes the catalogue change that {@code decision} chooses. Completes {@code reply} with a catalogue state that
+     * includes the change.
+     */
+    public void change(long deadlineNanos, Decision decision, Reply<GroupCatalogueState> reply) {
+        if (hold.isHeld()) {
+            hold.delay(deadlineNanos, () -> changeNow(deadlineNanos, decision, reply));
+        } else {
+            changeNow(deadlineNanos, decision, reply);
+        }
+    }
+
+    private void changeNow(long deadlineNanos, Decision decision, Reply<GroupCatalogueState> reply) {
+        long leftNanos = deadlineNanos - timing.nanoTime();
+        if (leftNanos <= 0) {
+            reply.failed(ReplyCallbacks.failure(
+                    Failure.Kind.TIMED_OUT, "the hosts have not agreed in time; repeat the request"));
+            return;
+        }
+        catchUp(
+                deadlineNanos - leftNanos / 4,
+                ReplyCallbacks.onDone(
+                        reply,
+                        current -> survey(reply, answers -> {
+                            GroupCatalogueState state = state();
+                            GroupCatalogueCommand command = decision.decide(state, answers);
+                            if (command == null) {
+                                reply.done(state);
+                            } else {
+                                propose(
+                                        command,
+                                        deadlineNanos,
+                                        reply,
+                                        tried -> changeNow(deadlineNanos, decision, tried));
+                            }
+                        })));
+    }
+
+    private void propose(
+            GroupCatalogueCommand command,
+            long deadlineNanos,
+            Reply<GroupCatalogueState> reply,
+            Consumer<Reply<GroupCatalogueState>> again) {
+        Reply<GroupCatalogueState> inDoubt = ReplyCallbacks.of(
+                reply::done,
+                failure -> reply.failed(ReplyCallbacks.failure(
+                        Failure.Kind.UNKNOWN, failure.text() + ". An earlier try may have succeeded")));
+        commands.proposeOwn(
+                command,
+                ReplyCallbacks.of(
+                        result -> {
+                            if (result.equals(GroupCatalogue.ACCEPTED)) {
+                                catchUp(deadlineNanos, inDoubt);
+                            } else {
+                                worker.schedule(() -> again.accept(reply), timing.tickNanos() / 20);
+                            }
+                        },
+                        failure -> {
+                            if (failure.certainty() == Failure.Certainty.UNKNOWN) {
+                                worker.schedule(() -> again.accept(inDoubt), timing.tickNanos());
+                            } else {
+                                reply.failed(failure);
+                            }
+                        }));
+    }
+}

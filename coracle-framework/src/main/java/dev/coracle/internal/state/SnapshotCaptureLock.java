@@ -1,0 +1,64 @@
+package dev.coracle.internal.state;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A lock that allows only one point-in-time view (pinned state) of the state machine to exist at a time, whether for a
+ * snapshot or for a verification. Two views must not overlap, because the application may use one buffer or
+ * copy-on-write flag for all of them. Thread-safe.
+ */
+public final class SnapshotCaptureLock {
+    /**
+     * Whether the lock is held. It is acquired before the state machine's state is captured, and released after the
+     * captured state is closed.
+     */
+    private final AtomicBoolean held = new AtomicBoolean();
+
+    /**
+     * Whether the application's code that captures the state for a snapshot is currently running. Other members ask for
+     * this flag. If the code hangs on this member, they can then avoid running it and hanging too.
+     */
+    private volatile boolean pinning;
+
+    private volatile BooleanSupplier snapshotsDeferred = () -> false;
+    private volatile boolean snapshotWaits;
+
+    /**
+     * Prevents new snapshots from starting while the condition is true. Does nothing if a snapshot is already waiting
+     * to start, so that snapshots are not postponed indefinitely.
+     */
+    public void deferSnapshotsWhile(BooleanSupplier condition) {
+        if (!snapshotWaits) {
+            snapshotsDeferred = condition;
+        }
+    }
+
+    boolean tryAcquireForSnapshot() {
+        boolean acquired = !snapshotsDeferred.getAsBoolean() && tryAcquire();
+        snapshotWaits = !acquired;
+        return acquired;
+    }
+
+    public boolean tryAcquire() {
+        return held.compareAndSet(false, true);
+    }
+
+    public boolean isHeld() {
+        return held.get();
+    }
+
+    /** Records whether the application's code that captures the state is currently running. */
+    public void setPinning(boolean value) {
+        pinning = value;
+    }
+
+    public boolean isPinning() {
+        return pinning;
+    }
+
+    public void release() {
+        pinning = false;
+        held.set(false);
+    }
+}

@@ -1,0 +1,187 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.Caller;
+import dev.coracle.GroupStatus;
+import dev.coracle.HostStatus;
+import dev.coracle.Member;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Sends the {@code CallKind.HOST_STATUS} RPC, and encodes and decodes its response.
+ *
+ * <p>The response ends with a list of the groups that run on a subset of the hosts. Older versions omit this list if it
+ * is empty. Later versions may add fields after the list, and at the end of each group's status.
+ */
+public final class HostStatusRpc {
+    /** The states, indexed by their numbers on the wire. Only append to this list. */
+    private static final List<GroupStatus.State> STATES =
+            List.of(GroupStatus.State.STARTING, GroupStatus.State.RUNNING, GroupStatus.State.STOPPED);
+
+    private HostStatusRpc() {}
+
+    /**
+     * A group that runs on only some of the hosts.
+     *
+     * @param replicas the number of replicas that the group should have
+     */
+    public record Assigned(String name, int replicas, List<Long> hosts) {}
+
+    /**
+     * The content of a host's status response.
+     *
+     * @param assigned all groups that run on only some of the hosts, even those without a replica on this host. Every
+     *     host lists them all, so that a group is still reported if all its replicas are lost.
+     */
+    public record Content(long id, List<Member> hosts, List<ReplicaReport> replicas, List<Assigned> assigned) {
+        public static Content of(
+                long id, List<Member> hosts, List<ReplicaReport> replicas, GroupCatalogueState catalogue) {
+            List<Assigned> assigned = new ArrayList<>();
+            for (GroupMetadata row : catalogue.groups().values()) {
+                ReplicaAssignment assignment = row.assignment();
+                if (assignment != null) {
+                    assigned.add(new Assigned(
+                            row.name(),
+                            assignment.replicas(),
+                            row.replicas().stream().map(ReplicaMetadata::host).toList()));
+                }
+            }
+            return new Content(id, hosts, replicas, assigned);
+        }
+
+        public HostStatus status() {
+            return new HostStatus(
+                    id, hosts, replicas.stream().map(ReplicaReport::status).toList());
+        }
+    }
+
+    /** Requests a host's status. See {@link RpcCalls#send} for the meaning of the cluster ID. */
+    public static CompletableFuture<Content> ask(
+            Caller caller, long clusterId, long host, String address, Duration timeout) {
+        return RpcCalls.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
+                .thenApply(RpcCalls.decoding(address, HostStatusRpc::decode))
+                .thenCompose(reply -> reply.id == host
+                        ? CompletableFuture.completedFuture(reply)
+                        : CompletableFuture.failedFuture(
+                                new IOException(address + ": " + ReceiverIdCheck.mistaken(reply.id))));
+    }
+
+    public static byte[] encode(Content content) {
+        ByteWriter out = MemberList.writeMembers(content.hosts(), new ByteWriter().int64(content.id()));
+        out.int32(content.replicas().size());
+        content.replicas().forEach(replica -> out.bytes(encodeReplica(replica)));
+
+        out.int32(content.assigned().size());
+        content.assigned()
+                .forEach(group -> out.text(group.name()).int32(group.replicas()).ids(group.hosts()));
+        return out.toByteArray();
+    }
+
+    private static byte[] encodeReplica(ReplicaReport replica) {
+        GroupStatus group = replica.status();
+        ByteWriter out = new ByteWriter()
+                .text(group.name())
+                .text(group.type())
+                .int64(group.clusterId())
+                .int8(STATES.indexOf(group.state()))
+                .int64(group.leader())
+                .int64(group.term())
+                .int64(group.commit())
+                .int64(group.applied())
+                .ids(group.voters())
+                .int32(group.toleratedFailures())
+                .text(group.problem().orElse(""))
+                .int32(group.warnings().size());
+        group.warnings().forEach(out::text);
+        return out.text(group.unreadyReason())
+                .ids(replica.lastVoters())
+                .ids(replica.silentHosts())
+                .int64(replica.commit())
+                .int64(replica.lastIndex())
+                .int64(group.timers())
+                .int64(group.keys())
+                .toByteArray();
+    }
+
+    public static Content decode(byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        long id = in.int64("id");
+        List<Member> hosts = MemberList.readMembers(in);
+        List<ReplicaReport> replicas = new ArrayList<>();
+        for (int i = in.count("groups", Integer.BYTES); i > 0; i--) {
+            replicas.add(readReplica(new ByteReader(in.bytes("group"))));
+        }
+        List<Assigned> assigned = new ArrayList<>();
+        for (int i = in.hasMore() ? in.count("assigned", Integer.BYTES) : 0; i > 0; i--) {
+            assigned.add(new Assigned(in.text("name"), in.int32("replicas"), in.ids("hosts")));
+        }
+        return new Content(id, hosts, List.copyOf(replicas), List.copyOf(assigned));
+    }
+
+    private static ReplicaReport readReplica(ByteReader in) throws MalformedException {
+        String name = in.text("name");
+        String type = in.text("type");
+        long clusterId = in.int64("clusterId");
+        GroupStatus.State state = readState(in);
+        long leader = in.int64("leader");
+        long term = in.int64("term");
+        long commit = in.int64("commit");
+        long applied = in.int64("applied");
+        List<Long> voters = in.ids("voters");
+        int tolerated = in.int32("toleratedFailures");
+        Optional<String> problem = Optional.of(in.text("problem")).filter(text -> !text.isEmpty());
+        // Older versions do not send the remaining fields.
+        boolean newer = in.hasMore();
+        List<String> warnings = new ArrayList<>();
+        for (int i = newer ? in.count("warnings", Integer.BYTES) : 0; i > 0; i--) {
+            warnings.add(in.text("warning"));
+        }
+        String unreadyReason = newer ? in.text("unreadyReason") : "";
+        List<Long> lastVoters = newer ? in.ids("lastVoters") : List.of();
+        List<Long> silentHosts = newer ? in.ids("silentHosts") : List.of();
+        long storedCommit = newer ? in.int64("storedCommit") : 0;
+        long lastIndex = newer ? in.int64("lastIndex") : 0;
+        long timers = in.hasMore() ? in.int64("timers") : 0;
+        long keys = in.hasMore() ? in.int64("keys") : 0;
+        GroupStatus status = new GroupStatus(
+                name,
+                type,
+                clusterId,
+                state,
+                leader,
+                term,
+                commit,
+                applied,
+                voters,
+                tolerated,
+                problem,
+                warnings,
+                unreadyReason,
+                timers,
+                keys);
+        return newer
+                ? new ReplicaReport(status, lastVoters, silentHosts, storedCommit, lastIndex)
+                : ReplicaReport.of(status);
+    }
+
+    private static GroupStatus.State readState(ByteReader in) throws MalformedException {
+        int number = in.int8("state");
+        ByteReader.require(number < STATES.size(), "state", number + " is not known here");
+        return STATES.get(number);
+    }
+}

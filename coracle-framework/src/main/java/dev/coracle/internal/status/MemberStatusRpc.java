@@ -1,0 +1,245 @@
+package dev.coracle.internal.status;
+
+import dev.coracle.Caller;
+import dev.coracle.GroupCounts;
+import dev.coracle.Heap;
+import dev.coracle.Member;
+import dev.coracle.MemberReport;
+import dev.coracle.RaftStatus;
+import dev.coracle.SnapshotTransfer;
+import dev.coracle.Usage;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.node.Vitals;
+import dev.coracle.transport.grpc.CallException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Sends the {@link CallKind#STATUS} call, and encodes and decodes its reply, a {@link MemberReport}. */
+public final class MemberStatusRpc {
+    /** The default timeout for requesting a member's status report. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** The {@link MemberReport#silence} of a member that is running, but whose version does not support this call. */
+    public static final String UNSUPPORTED = "its version reports no status";
+
+    private MemberStatusRpc() {}
+
+    /** Requests a member's report. If the call fails, the report states the error. */
+    static CompletableFuture<MemberReport> ask(Caller caller, Member member) {
+        return ask(caller, 0, member, TIMEOUT);
+    }
+
+    /** Requests a member's report with an explicit cluster ID, for clients, whose {@link Caller} does not add one. */
+    public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
+        byte[] request = ReceiverIdCheck.append(new ByteWriter(), member.id());
+        CompletableFuture<byte[]> reply =
+                RpcCalls.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
+        return reply.handle((bytes, error) -> {
+            if (RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
+                return silent(member, UNSUPPORTED);
+            }
+            try {
+                return error == null ? decode(member, bytes) : silent(member, RpcCalls.text(error));
+            } catch (MalformedException e) {
+                return silent(member, "the reply cannot be decoded: " + e.getMessage());
+            }
+        });
+    }
+
+    /** Returns the report for a member that did not respond, or does not support the call. */
+    static MemberReport silent(Member member, String reason) {
+        boolean old = RpcCalls.isUnknownKind(CallKind.STATUS, reason);
+        return new MemberReport(
+                member,
+                old ? UNSUPPORTED : reason,
+                "",
+                0,
+                0,
+                Duration.ZERO,
+                0,
+                0,
+                0,
+                0,
+                -1,
+                List.of(),
+                "",
+                Vitals.UNKNOWN,
+                old ? CompatibilityVersion.FIRST_LEVEL : 0,
+                0);
+    }
+
+    static MemberReport of(
+            Member member,
+            RaftStatus status,
+            String version,
+            CompatibilityVersion stated,
+            Duration leaderFor,
+            long usableBytes,
+            List<SnapshotTransfer> transfers,
+            Heap heap,
+            long sessionBytes,
+            List<Usage> usage,
+            GroupCounts groups) {
+        return new MemberReport(
+                member,
+                "",
+                version,
+                status.term(),
+                status.leader(),
+                leaderFor,
+                status.commit(),
+                status.applied(),
+                status.lastIndex(),
+                status.snapshotIndex(),
+                usableBytes,
+                status.warnings(),
+                status.activity().unreadyReason(),
+                status.activity().vitals(),
+                stated.statedNumber(),
+                stated.application(),
+                transfers,
+                stated.level(),
+                heap,
+                sessionBytes,
+                usage,
+                groups);
+    }
+
+    /** Encodes a report without its member, which the requester already knows. */
+    public static byte[] encode(MemberReport report) {
+        ByteWriter out = new ByteWriter()
+                .text(report.version())
+                .int64(report.term())
+                .int64(report.leader())
+                .int64(report.leaderFor().toMillis())
+                .int64(report.commit())
+                .int64(report.applied())
+                .int64(report.lastIndex())
+                .int64(report.snapshotIndex())
+                .int64(report.usableBytes())
+                .int32(report.warnings().size());
+        report.warnings().forEach(out::text);
+        Vitals vitals = report.vitals();
+        out.text(report.unreadyReason())
+                .ids(vitals.silentPeers())
+                .int32(vitals.toleratedFailures())
+                .int64(vitals.unappliedAge().toMillis())
+                .int64(vitals.usableBytes());
+        CompatibilityVersion stated =
+                new CompatibilityVersion(report.formatLevel(), report.onDisk(), report.applicationVersion());
+        stated.writeStated(out).int32(report.transfers().size());
+        for (SnapshotTransfer transfer : report.transfers()) {
+            out.int64(transfer.receiver())
+                    .int64(transfer.index())
+                    .int64(transfer.sentBytes())
+                    .int64(transfer.totalBytes());
+        }
+        stated.writeLevel(out);
+        Heap heap = report.heap();
+        out.int64(heap.maxBytes())
+                .bool(heap.compressedReferences())
+                .int64(heap.regionBytes())
+                .int64(report.sessionBytes())
+                .int32(report.usage().size());
+        report.usage()
+                .forEach(each -> out.text(each.name()).int64(each.usedBytes()).int64(each.limitBytes()));
+        GroupCounts groups = report.groups();
+        // Always write the group counts, even for a member that has no groups. Fields that later versions append then
+        // have a fixed position.
+        out.int32(groups.groups())
+                .int32(groups.leading())
+                .int32(groups.stalled())
+                .int32(groups.leaderless())
+                .int32(groups.stopped())
+                .int32(groups.behind());
+        return out.toByteArray();
+    }
+
+    /** Decodes a report. Ignores trailing bytes, which later versions may add. */
+    static MemberReport decode(Member member, byte[] bytes) throws MalformedException {
+        ByteReader in = new ByteReader(bytes);
+        String version = in.text("version");
+        long term = in.int64("term");
+        long leader = in.int64("leader");
+        Duration leaderFor = Duration.ofMillis(in.int64("leaderFor"));
+        long commit = in.int64("commit");
+        long applied = in.int64("applied");
+        long lastIndex = in.int64("lastIndex");
+        long snapshotIndex = in.int64("snapshotIndex");
+        long usableBytes = in.int64("usableBytes");
+        List<String> warnings = new ArrayList<>();
+        for (int i = in.count("warnings", Integer.BYTES); i > 0; i--) {
+            warnings.add(in.text("warning"));
+        }
+        // Older versions send none of the following fields, so each has a default.
+        String unreadyReason = "";
+        Vitals vitals = Vitals.UNKNOWN;
+        if (in.hasMore()) {
+            unreadyReason = in.text("unreadyReason");
+            vitals = new Vitals(
+                    in.ids("silentPeers"),
+                    in.int32("toleratedFailures"),
+                    Duration.ofMillis(in.int64("unappliedAge")),
+                    in.int64("usableBytes"));
+        }
+        CompatibilityVersion stated = in.hasMore()
+                ? CompatibilityVersion.read(in)
+                : new CompatibilityVersion(CompatibilityVersion.SECOND_LEVEL, 0);
+        List<SnapshotTransfer> transfers = new ArrayList<>();
+        for (int i = in.hasMore() ? in.count("transfers", 4 * Long.BYTES) : 0; i > 0; i--) {
+            transfers.add(new SnapshotTransfer(
+                    in.int64("receiver"), in.int64("index"), in.int64("sentBytes"), in.int64("totalBytes")));
+        }
+        stated = stated.readLevel(in);
+        Heap heap = Heap.UNKNOWN;
+        long sessionBytes = 0;
+        if (in.hasMore()) {
+            heap = new Heap(in.int64("heapBytes"), in.bool("compressedReferences"), in.int64("regionBytes"));
+            sessionBytes = in.int64("sessionBytes");
+        }
+        List<Usage> usage = new ArrayList<>();
+        for (int i = in.hasMore() ? in.count("usage", 2 * Long.BYTES) : 0; i > 0; i--) {
+            usage.add(new Usage(in.text("name"), in.int64("usedBytes"), in.int64("limitBytes")));
+        }
+        GroupCounts groups = in.hasMore()
+                ? new GroupCounts(
+                        in.int32("groups"),
+                        in.int32("leading"),
+                        in.int32("stalled"),
+                        in.int32("leaderless"),
+                        in.int32("stopped"),
+                        in.int32("behind"))
+                : GroupCounts.UNKNOWN;
+        return new MemberReport(
+                member,
+                "",
+                version,
+                term,
+                leader,
+                leaderFor,
+                commit,
+                applied,
+                lastIndex,
+                snapshotIndex,
+                usableBytes,
+                warnings,
+                unreadyReason,
+                vitals,
+                stated.statedNumber(),
+                stated.application(),
+                transfers,
+                stated.level(),
+                heap,
+                sessionBytes,
+                usage,
+                groups);
+    }
+}

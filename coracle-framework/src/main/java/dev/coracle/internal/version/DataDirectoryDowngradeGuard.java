@@ -1,0 +1,190 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.StartException;
+import dev.coracle.World;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.request.NewMemberCompatibilityCheck;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.Membership;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.node.StorageException;
+import dev.coracle.transport.grpc.CallHandler;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Manages the lowest version that may run in this member's data directory, which is called the floor. Raising the floor
+ * prevents a rollback to older versions. Before a leader adds a node to the cluster, it raises the new node's floor to
+ * the leader's floor. Therefore, once all current members have a certain floor, all future members will have it too.
+ */
+public final class DataDirectoryDowngradeGuard implements NewMemberCompatibilityCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final CompatibilityVersion own;
+    private final DataDirectory directory;
+    private final Supplier<Membership> membership;
+    private final MemberVersionRpc calls;
+    private final World.Worker worker;
+
+    /**
+     * The number of member additions in progress on this member. An addition increments the counter before it reads the
+     * directory's minimum version, and a change of that version reads the counter after writing. Either the addition
+     * sees the new version, or the change sees the addition.
+     */
+    private final AtomicInteger additions = new AtomicInteger();
+
+    /**
+     * The pending updates of the directory's minimum version, by the requested version. Requests for the same version
+     * share one update, so that they do not pile up if the disk hangs.
+     */
+    private final Map<CompatibilityVersion, CompletableFuture<MemberVersionRpc.Answer>> writes =
+            new ConcurrentHashMap<>();
+
+    public DataDirectoryDowngradeGuard(
+            CompatibilityVersion own,
+            DataDirectory directory,
+            Supplier<Membership> membership,
+            MemberVersionRpc calls,
+            World.Worker worker) {
+        this.own = own;
+        this.directory = directory;
+        this.membership = membership;
+        this.calls = calls;
+        this.worker = worker;
+    }
+
+    /** Refuses to start a version that is older than the directory's minimum version. */
+    public static void requireAtStart(MemberConfiguration<?, ?, ?> settings, DataDirectory directory)
+            throws StartException {
+        CompatibilityVersion floor = directory.member().floor();
+        if (floor.hasCheckpointsUnlike(settings.version())) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    "state machine: it is on the heap, but " + directory.path() + " belongs to a cluster that requires "
+                            + floor + ". Start the application with its state on disk");
+        }
+        if (!settings.version().covers(floor)) {
+            throw new StartException(
+                    StartException.Kind.CONTRADICTION,
+                    (settings.applicationVersion < floor.application()
+                                    ? settings.name("applicationVersion") + ": " + settings.applicationVersion
+                                    : "Coracle level " + settings.version().level())
+                            + " is too old for " + directory.path() + ": the cluster requires " + floor
+                            + ", whose commands may be in its log. Start that version or a newer one");
+        }
+    }
+
+    /** Handles a {@link MemberVersionRpc} from another member. */
+    public void handle(ByteReader in, CallHandler.Responder responder) throws MalformedException {
+        long id = directory.member().id();
+        if (in.int64("id") != id) {
+            responder.refuse(MemberIds.nameOf(id) + " listens there");
+        } else {
+            var unused = raise(CompatibilityVersion.read(in)).thenAccept(answer -> responder.answer(answer.encode()));
+        }
+    }
+
+    /** Durably raises the directory's minimum version, provided that this member's own version satisfies it. */
+    CompletableFuture<MemberVersionRpc.Answer> raise(CompatibilityVersion floor) {
+        if (floor.isNone() || !own.covers(floor)) {
+            return CompletableFuture.completedFuture(
+                    new MemberVersionRpc.Answer(own, "", directory.member().founding()));
+        }
+        CompletableFuture<MemberVersionRpc.Answer> answer = new CompletableFuture<>();
+        CompletableFuture<MemberVersionRpc.Answer> waiting = writes.putIfAbsent(floor, answer);
+        if (waiting != null) {
+            return waiting;
+        }
+        worker.execute(() -> {
+            writes.remove(floor);
+            answer.complete(new MemberVersionRpc.Answer(own, write(floor)));
+        });
+        return answer;
+    }
+
+    /**
+     * Writes a new minimum version to the data directory. Returns an empty string on success. Otherwise returns the
+     * reason why the new minimum cannot be relied on yet, for example because this member is adding a node that may not
+     * know it.
+     */
+    private String write(CompatibilityVersion floor) {
+        if (directory.member().state() == ClusterIdentityFile.State.NEW) {
+            // A minimum version in this directory would guarantee nothing yet. Until the first start has finished, a
+            // process with a different data directory may still take this member's ID.
+            return "has not finished its first start";
+        }
+        try {
+            directory.raiseFloor(floor);
+        } catch (StorageException e) {
+            LOG.warn("the required version cannot be recorded: {}", e.getMessage());
+            return "cannot write to its disk";
+        }
+        return additions.get() > 0 ? "is adding a member" : "";
+    }
+
+    /**
+     * Handles the minimum version that the cluster requires according to the applied log. Throws if this member is too
+     * old, which stops the member. Also raises the data directory's minimum version if it is lower, which happens if
+     * the directory is an old copy or was restored by an older tool. Called on the applier thread.
+     */
+    public void onRequired(CompatibilityVersion required) {
+        if (!own.covers(required)) {
+            throw new IllegalStateException("the cluster requires " + required + ", and this member has "
+                    + own.shortOf(required) + ": start that version or a newer one");
+        }
+        if (!directory.member().floor().covers(required)) {
+            var unused = raise(required);
+        }
+    }
+
+    @Override
+    public <T> void admit(
+            SortedMap<Long, String> newcomers, long deadlineNanos, Reply<T> reply, Consumer<Reply<T>> change) {
+        if (newcomers.isEmpty()) {
+            change.accept(reply);
+            return;
+        }
+        additions.incrementAndGet();
+        Reply<T> counted = ReplyCallbacks.of(
+                result -> {
+                    additions.decrementAndGet();
+                    reply.done(result);
+                },
+                failure -> {
+                    additions.decrementAndGet();
+                    reply.failed(failure);
+                });
+        CompatibilityVersion floor =
+                directory.member().floor().max(membership.get().table().required());
+        if (floor.isNone()) {
+            change.accept(counted);
+            return;
+        }
+        calls.collect(newcomers.keySet(), id -> calls.ask(id, newcomers.get(id), floor), deadlineNanos, answers -> {
+            String obstacles = MemberVersionRpc.obstacles(answers, floor);
+            String text = "the cluster requires " + floor + ", and " + obstacles;
+            if (obstacles.isEmpty()) {
+                change.accept(counted);
+            } else if (answers.values().stream().anyMatch(answer -> answer.isOlderThan(floor))) {
+                counted.failed(ReplyCallbacks.refused(text + ": upgrade it before it joins"));
+            } else {
+                counted.failed(ReplyCallbacks.failure(Failure.Kind.CHANGE_PENDING, text));
+            }
+        });
+    }
+}

@@ -1,0 +1,182 @@
+package dev.coracle.internal.version;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.directory.ClusterIdentityFile.Founding;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.transport.grpc.CallException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.SortedMap;
+import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link CallKind#VERSION} call, which asks a node for its version and can raise its {@link DataDirectoryDowngradeGuard}. Both sides
+ * ignore trailing bytes.
+ */
+public final class MemberVersionRpc {
+    /**
+     * The number of attempts per call. Three are needed because the first two calls to a restarted node may each use a
+     * dead connection.
+     */
+    private static final int ATTEMPTS = 3;
+
+    /**
+     * A node's response to a request for its version. If the node did not respond, the caller creates an instance that
+     * says so.
+     *
+     * @param version the node's version, or {@link CompatibilityVersion#NONE} if the node did not respond
+     * @param problem why the node did not respond or could not raise its {@link DataDirectoryDowngradeGuard}; empty on
+     *     success
+     * @param founding the node's record of how the cluster was bootstrapped; only the initial members send it
+     */
+    public record Answer(CompatibilityVersion version, String problem, Founding founding) {
+        private static final Answer LATE = silent("timed out");
+
+        public Answer(CompatibilityVersion version, String problem) {
+            this(version, problem, Founding.NONE);
+        }
+
+        static Answer silent(String reason) {
+            return new Answer(CompatibilityVersion.NONE, "does not answer (" + reason + ")");
+        }
+
+        public byte[] encode() {
+            ByteWriter out =
+                    version.writeLevel(version.writeStated(new ByteWriter()).text(problem));
+            if (founding.founders() > 0) {
+                out.int32(founding.founders()).int32(founding.level());
+            }
+            return out.toByteArray();
+        }
+
+        public static Answer decode(byte[] bytes) throws MalformedException {
+            ByteReader in = new ByteReader(bytes);
+            CompatibilityVersion stated = CompatibilityVersion.read(in);
+            String problem = in.text("problem");
+            CompatibilityVersion version = stated.readLevel(in);
+            if (!version.covers(CompatibilityVersion.RECORDED_EFFECTS) || !in.hasMore()) {
+                return new Answer(version, problem);
+            }
+            int founders = in.int32("founders");
+            return new Answer(
+                    version,
+                    problem,
+                    in.hasMore() ? new Founding(founders, in.int32("founderLevel")) : Founding.of(founders));
+        }
+
+        boolean isOlderThan(CompatibilityVersion needed) {
+            return !version.isNone() && !version.covers(needed);
+        }
+    }
+
+    private final Caller caller;
+    private final RequestTimer timer;
+    private final MemberTiming timing;
+
+    public MemberVersionRpc(Caller caller, RequestTimer timer, MemberTiming timing) {
+        this.caller = caller;
+        this.timer = timer;
+        this.timing = timing;
+    }
+
+    /**
+     * Returns the timeout of one call to a node. It is at most half the timeout of the request that needs the versions.
+     * That request can then still fail with an error that names the unresponsive nodes.
+     */
+    private long timeoutNanos() {
+        return Math.min(GroupAddressBook.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);
+    }
+
+    /**
+     * Requests a node's version, and raises the node's minimum version to {@code floor} unless that is
+     * {@link CompatibilityVersion#NONE}. The future never fails.
+     */
+    CompletableFuture<Answer> ask(long id, @Nullable String address, CompatibilityVersion floor) {
+        if (address == null) {
+            return CompletableFuture.completedFuture(Answer.silent("its address is unknown"));
+        }
+        byte[] request = floor.write(new ByteWriter().int64(id)).toByteArray();
+        CompletableFuture<Answer> answer = send(address, CallKind.VERSION, request, ATTEMPTS)
+                .thenApply(RpcCalls.decoding(address, Answer::decode))
+                .exceptionallyCompose(error -> RpcCalls.isUnknownKind(CallKind.VERSION, RpcCalls.text(error))
+                        ? askReleased(address)
+                        : CompletableFuture.completedFuture(Answer.silent(RpcCalls.text(error))));
+        timer.schedule(() -> answer.complete(Answer.LATE), timeoutNanos());
+        return answer;
+    }
+
+    /**
+     * Determines the format level of a node that is too old to support the version call. Such a node has level 1 or 2.
+     * This method sends it an {@code IDENTIFY_JOINER} call, which only level 2 supports. The node has level 1 if it
+     * refuses the call as unknown, and level 2 if it gives any other response.
+     */
+    private CompletableFuture<Answer> askReleased(String address) {
+        return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {
+            if (error != null && !RpcCalls.is(CallException.Kind.REFUSED, error)) {
+                return Answer.silent(RpcCalls.text(error));
+            }
+            boolean first = error != null && RpcCalls.isUnknownKind(CallKind.IDENTIFY_JOINER, RpcCalls.text(error));
+            return new Answer(
+                    new CompatibilityVersion(
+                            first ? CompatibilityVersion.FIRST_LEVEL : CompatibilityVersion.SECOND_LEVEL, 0),
+                    "");
+        });
+    }
+
+    private CompletableFuture<byte[]> send(String address, CallKind kind, byte[] request, int attempts) {
+        return RpcCalls.send(caller, 0, address, kind, request, Duration.ofNanos(timeoutNanos()))
+                .exceptionallyCompose(error -> attempts > 1 && RpcCalls.is(CallException.Kind.UNREACHABLE, error)
+                        ? send(address, kind, request, attempts - 1)
+                        : CompletableFuture.failedFuture(error));
+    }
+
+    /**
+     * Asks the given nodes, and passes their responses to {@code next} by ID. A node that has not responded by the
+     * timeout or the deadline is reported as unresponsive.
+     */
+    void collect(
+            Collection<Long> ids,
+            LongFunction<CompletableFuture<Answer>> ask,
+            long deadlineNanos,
+            Consumer<SortedMap<Long, Answer>> next) {
+        SortedMap<Long, CompletableFuture<Answer>> calls = MemberIds.byId();
+        ids.forEach(id -> calls.put(id, ask.apply(id)));
+        CompletableFuture<Void> all = CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new));
+        timer.schedule(
+                () -> all.complete(null), Math.max(0, Math.min(timeoutNanos(), deadlineNanos - timing.nanoTime())));
+        var unused = all.thenRun(() -> {
+            SortedMap<Long, Answer> answers = MemberIds.byId();
+            calls.forEach((id, call) -> answers.put(id, call.getNow(Answer.LATE)));
+            next.accept(answers);
+        });
+    }
+
+    /**
+     * Returns a message that lists the nodes that are too old or have reported a problem, or an empty string if there
+     * are none.
+     */
+    static String obstacles(SortedMap<Long, Answer> answers, CompatibilityVersion needed) {
+        StringJoiner text = new StringJoiner(", ");
+        answers.forEach((id, answer) -> {
+            if (!answer.problem.isEmpty()) {
+                text.add(MemberIds.nameOf(id) + " " + answer.problem);
+            } else if (!answer.version.covers(needed)) {
+                text.add(MemberIds.nameOf(id) + " has " + answer.version.shortOf(needed));
+            }
+        });
+        return text.toString();
+    }
+}

@@ -1,0 +1,19 @@
+package dev.coracle.internal.effects.leader;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import java.util.HexFormat;
+import org.junit.jupiter.api.Test;
+
+class ChecksumMismatchResolverTest {
+    @Test
+    void anAnswerKeepsTheLayoutOfLevel8() throws MalformedException {
+        String head = "000000000000000a" + "01" + "00000002";
+        ChecksumMismatchResolver.Answer answer = new ChecksumMismatchResolver.Answer(10, true);
+
+        assertThat(HexFormat.of().formatHex(answer.encode(2))).isEqualTo(head + "0000000000000000");
+        assertThat(ChecksumMismatchResolver.Answer.decode(HexFormat.of().parseHex(head + "0000000000000064")))
+                .isEqualTo(answer);
+    }
+}
