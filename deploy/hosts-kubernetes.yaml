@@ -1,4 +1,4 @@
-# A cluster with one host per pod; see docs/guide/kubernetes.md. Set `image` to your own application: Spring Boot with
+# A cluster with one host per pod; see docs/guide/kubernetes-hosts.md. Set `image` to your own application: Spring Boot with
 # coracle-spring-boot-starter, Actuator, a web server on port 8080, and GroupType beans with replicas(3).
 
 # The hosts' DNS names. They must resolve for unready pods too, because a host is ready only after it has found the others.
