@@ -119,7 +119,7 @@ class ClusterKindTest {
         assertThat(Cluster.lines(shop)).containsExactly("application:shop", "application");
     }
 
-    /** The same list of members gives the same cluster id, so only the kind tells the two clusters apart. */
+    /** Two clusters with equal member lists get equal cluster IDs, so only their kinds tell them apart. */
     @Test
     void aBoundClientDoesNotReachAnotherKindAtTheSameAddresses() throws Exception {
         List<Member> two = Cluster.listed(2);

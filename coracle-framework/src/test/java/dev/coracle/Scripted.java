@@ -80,7 +80,7 @@ class Scripted implements ActiveStateMachine<String, Long>, QueryableStateMachin
                 new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
     }
 
-    /** The same with its state in a file. */
+    /** A variant of {@link Scripted} that keeps its state in a file. */
     static final class OnDisk extends Scripted implements DiskStateMachine<String, Long> {
         @Override
         public void open(Path directory) throws IOException {

@@ -102,7 +102,7 @@ class WaitsInApplyTest {
             entry("ClientSession.propose/2", () -> session.propose("x", PATIENCE)),
             entry("ClientSession.close/0", () -> session.close()));
 
-    /** Those that do not need it. */
+    /** The requests that do not need the applier thread, so that {@code apply} may wait for them. */
     private final Map<String, Request> allowed = Map.of(
             "Raft.statusAsync/0",
             () -> raft.statusAsync(),

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** That the constants of {@link MessageType} and the records of {@link Message} belong to each other in pairs. */
+/** Checks that each {@link MessageType} constant corresponds to exactly one {@link Message} record. */
 class MessageTypeTest {
     @Test
     void eachTypeHasOneRecordAndEachRecordItsOwnType() throws ReflectiveOperationException {

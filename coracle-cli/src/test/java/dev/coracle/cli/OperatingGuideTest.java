@@ -48,7 +48,7 @@ class OperatingGuideTest {
     /** The commands that have not run yet, by page. */
     private final Map<String, Iterator<String>> pages = new HashMap<>();
 
-    /** Those of the page that is open. */
+    /** The commands of the current guide page that have not been run yet. */
     private Iterator<String> commands;
 
     @BeforeEach
@@ -272,7 +272,7 @@ class OperatingGuideTest {
         return builder;
     }
 
-    /** The same command with ports that are free here. */
+    /** Replaces the ports in a command with ports that are free on this machine. */
     private String onThisMachine(String command) throws IOException {
         Matcher port = PORT.matcher(command);
         StringBuilder text = new StringBuilder();

@@ -66,7 +66,7 @@ public final class RandomCluster {
     private final @Nullable Consumer<String> trace;
     private final RandomClusterNetwork network;
 
-    /** Those that are there, in whatever state, by id. */
+    /** All servers by ID, whether or not they are running. */
     private final Map<Long, RandomClusterServer> servers = new TreeMap<>();
 
     private final long[] happenings = new long[Happening.values().length];

@@ -18,7 +18,7 @@ record SmallWorldDisk(HardState hardState, Snapshot snapshot, List<Entry> entrie
         return new SmallWorldDisk(new HardState(term, vote, commit), snapshot, entries);
     }
 
-    /** The same content, with everything up to {@code index} compacted into a snapshot. */
+    /** Returns a copy of this disk in which all entries up to {@code index} are compacted into a snapshot. */
     SmallWorldDisk compacted(int index) {
         Entry last = entries.get(index - 1);
         ConfState members = snapshot.metadata().confState();

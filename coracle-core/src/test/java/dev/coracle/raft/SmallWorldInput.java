@@ -18,7 +18,7 @@ record SmallWorldInput(Kind kind, long number, @Nullable Message message, int cr
     /** After the first Ready was stored, before its messages left. */
     static final int AFTER_FIRST_STORE = 1;
 
-    /** The same with the second Ready that one input brings about. */
+    /** A crash after the second Ready of one input was stored, but before its messages were sent. */
     static final int AFTER_SECOND_STORE = 2;
 
     enum Kind {

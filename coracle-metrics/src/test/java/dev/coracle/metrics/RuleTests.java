@@ -44,7 +44,7 @@ final class RuleTests {
                 .toList();
     }
 
-    /** These alerts fire, and perhaps others. */
+    /** Adds a test that expects the given alerts to fire. Other alerts may fire too. */
     void atLeast(List<String> scrapes, String... alerts) {
         add(scrapes, Map.of(), "Coracle(" + String.join("|", alerts) + ")", alerts);
     }

@@ -6,7 +6,7 @@ import java.time.Duration;
 public enum Timeouts {
     /** The implementation's default timeouts. */
     USUAL,
-    /** The same election timeout, {@link #ELECTION}, for every implementation. Used when the leader is killed. */
+    /** Gives every implementation the election timeout {@link #ELECTION}. Used when the leader is killed. */
     EQUAL,
     /**
      * Long timeouts, for processes that are suspended between measurements. If an implementation would lose its leader

@@ -245,7 +245,7 @@ class RocksDbStateMachineTest {
         }
     }
 
-    /** The same with the snapshots of {@link HeapWords}. */
+    /** A variant of {@link Words} that writes and reads the snapshot format of {@link HeapWords}. */
     private static final class MovedWords extends Words {
         @Override
         public PinnedState snapshot() {

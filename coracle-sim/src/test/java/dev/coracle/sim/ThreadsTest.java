@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The same nodes with a real thread for each agent, as in production. */
+/** Runs the simulation's nodes with a real thread for each agent, as in production. */
 @Tag("slow")
 class ThreadsTest {
     private static final long PATIENCE_SECONDS = 120;

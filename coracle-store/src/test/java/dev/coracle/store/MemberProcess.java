@@ -29,7 +29,7 @@ record MemberProcess(Process process, String address) implements AutoCloseable {
         return start(options, MemberProcess.class, arguments);
     }
 
-    /** The same for another program that prints its address. */
+    /** Starts the given main class in a new process, and returns when it has printed its address. */
     static MemberProcess start(String options, Class<?> main, String... arguments) throws IOException {
         Process process = JavaProcess.start(options + " -XX:+ExitOnOutOfMemoryError", main, arguments);
         BufferedReader out = process.inputReader(StandardCharsets.UTF_8);

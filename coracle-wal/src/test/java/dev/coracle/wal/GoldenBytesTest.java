@@ -46,7 +46,7 @@ final class GoldenBytesTest {
 
     private static final String SNAPSHOT_WITHOUT_CONFIGURATION = "0e00000000000082 080510acfec4e4091a04080310020000";
 
-    /** The same as etcd 3.7 writes it: without what is zero in an entry, with the configuration of the snapshot. */
+    /** {@link #RECORDS} as etcd 3.7 writes them: entries omit zero fields, and the snapshot has its members. */
     private static final String RECORDS_OF_3_7 = "1600000000000082 08021093bdeee9051a0c080110011801220410001801 0000"
             + "0e00000000000082 080210bbedd48d061a04100218020000"
             + "1500000000000083 080210cac7b195061a0b10021803220568656c6c6f000000"

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** That the bodies of the benchmarks do what their names say, each run by hand: nothing is measured here. */
+/** Runs each benchmark method directly, to check that it does what its name says. Nothing is measured. */
 class BenchmarkBodiesTest {
     /** A log has the leader's empty entry before the first proposal. */
     private static final int EMPTY_ENTRIES = 1;

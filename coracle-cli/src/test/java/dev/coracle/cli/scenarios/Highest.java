@@ -86,7 +86,7 @@ class Highest implements ActiveStateMachine<Long, Long>, QueryableStateMachine<L
         in.readAllBytes();
     }
 
-    /** The same, with checkpoints. */
+    /** A disk-based variant of {@link Highest}, whose snapshots are checkpoints. */
     static final class OnDisk extends Highest implements DiskStateMachine<Long, Long> {
         OnDisk(CompletableFuture<?> endOfHang) {
             super(endOfHang);

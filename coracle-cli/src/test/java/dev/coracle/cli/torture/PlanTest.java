@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PlanTest {
     private static final Duration MINUTE = Duration.ofMinutes(1);
-    /** Those of memstores. */
+    /** The faults that apply to a cluster of the {@code memstore} example. */
     private static final Set<Fault> ALL = EnumSet.range(Fault.KILL, Fault.SLOW_LINK);
 
     @Test

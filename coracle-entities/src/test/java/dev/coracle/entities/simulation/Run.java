@@ -20,7 +20,7 @@ final class Run {
     boolean emits;
     boolean hasSucceeded;
 
-    /** That of its batch; 0 until a replica has applied it. */
+    /** The log index of this run's batch, or 0 until a replica has applied the batch. */
     long index;
 
     Run(long id, Step step, String key, Instant now, Life author) {

@@ -47,7 +47,7 @@ record Step(long id, Kind kind, int depth, int version, int bug, String text)
         return id % 61 == 0 && bug == 0;
     }
 
-    /** The same in all runs. */
+    /** Returns a hash code that does not vary between runs of the simulation. */
     @Override
     public int hashCode() {
         return Long.hashCode(id);

@@ -237,7 +237,7 @@ final class MixedCluster implements AutoCloseable {
                 batch.size(), through, reader, (System.nanoTime() - began) / 1_000_000);
     }
 
-    /** The same some thousand times, each key ten times, so that few are left to write once more. */
+    /** Makes about {@code count} writes. Each key is written ten times, so that few keys need a retry. */
     void writeMany(Member through, Member reader, int count) throws Exception {
         for (int i = 0; i < 10; i++) {
             write(through, reader, 0, count / 10);

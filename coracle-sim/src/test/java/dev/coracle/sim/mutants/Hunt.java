@@ -18,7 +18,7 @@ final class Hunt {
         return after(mutant, finders, finders.size());
     }
 
-    /** The same, but ends when so many finders have noticed it. */
+    /** Searches for a planted bug, and stops once {@code enough} finders have detected it. */
     static Map<String, String> after(Mutant mutant, List<Finder> finders, int enough) throws Exception {
         String planted = mutant.plantIn(CoreCopy.source(mutant.file()));
         return search(Map.of(mutant.file(), planted), finders, false, enough);

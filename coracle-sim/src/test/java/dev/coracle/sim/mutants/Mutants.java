@@ -13,7 +13,7 @@ final class Mutants {
     enum Scope {
         /** What the core promises at all times: votes, logs, commits, reads, members. */
         SAFETY,
-        /** That the core gets on, and what it sends when. */
+        /** Liveness: whether the core makes progress, and when it sends which messages. */
         PROGRESS,
         /** The node around the core. */
         NODE

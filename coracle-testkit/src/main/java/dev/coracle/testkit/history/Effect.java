@@ -28,7 +28,7 @@ final class Effect<I, O extends @Nullable Object> {
     final long end;
     /** Whether this operation may have taken effect. False if its first call and all retries certainly failed. */
     final boolean possible;
-    /** Those attempts at this operation (first call or retries) that returned successfully. */
+    /** The successful attempts at this operation, whether the first call or retries. */
     final List<Operation<I, O>> answered;
 
     private Effect(List<Operation<I, O>> attempts, boolean possible) {

@@ -5,7 +5,7 @@ import dev.coracle.node.Transport;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 
-/** The same between nodes that post a snapshot's data behind its message. */
+/** Runs the HTTP transport's tests between nodes that send a snapshot's data after its message. */
 @Tag("slow")
 @Tag("jdk")
 class SeparateSnapshotsTest extends HttpTransportTest {

@@ -98,7 +98,7 @@ class SideEffectCollectorTest {
         assertThat(after(9, first).nextDigest(0)).isNotEqualTo(after(9, second).nextDigest(0));
     }
 
-    /** These values are in logs and snapshots. Never change them. */
+    /** The expected bytes are stored in logs and snapshots, so they must never change. */
     @Test
     void theFormatsOfLevel9() throws IOException {
         byte[] entry = new OutboxAndTimerLogEntry.StartNormalizing().encode();

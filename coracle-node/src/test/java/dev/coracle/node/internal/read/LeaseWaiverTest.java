@@ -17,7 +17,7 @@ class LeaseWaiverTest {
         return new Message.HeartbeatReply(2, 1, 5, bytes(context), 7);
     }
 
-    /** These bytes are protocol. The last row's own context ends like a waiver. */
+    /** Checks the wire format of a lease waiver. In the last row, the plain context itself ends like a waiver. */
     @ParameterizedTest
     @CsvSource({"'', 57", "0300000000000000, 030000000000000057", "5757575757575757, 575757575757575757"})
     void aWaiverIsAddedToTheHeartbeatAndRemovedFromTheReply(String plain, String waived) {

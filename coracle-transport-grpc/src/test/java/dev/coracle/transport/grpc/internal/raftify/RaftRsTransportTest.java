@@ -12,7 +12,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The same between nodes that talk as raftify's do. */
+/** Runs the transport contract between nodes that use raftify's protocol. */
 @Tag("slow")
 @Tag("jdk")
 class RaftRsTransportTest extends TransportContract {
