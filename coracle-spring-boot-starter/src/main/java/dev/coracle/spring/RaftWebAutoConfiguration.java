@@ -3,10 +3,12 @@ package dev.coracle.spring;
 import dev.coracle.Proposer;
 import dev.coracle.RaftHost;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -45,6 +47,13 @@ class RaftWebAutoConfiguration {
 
         @ConditionalOnBean(type = "dev.coracle.entities.Entities")
         static final class HasEntities {}
+
+        /**
+         * Matches a test slice such as {@code @WebMvcTest}, which disables auto-configuration and imports this class
+         * explicitly. The other conditions cannot detect the mocks that replace the cluster in such a test.
+         */
+        @ConditionalOnProperty(name = EnableAutoConfiguration.ENABLED_OVERRIDE_PROPERTY, havingValue = "false")
+        static final class IsTestSlice {}
     }
 
     @Bean
