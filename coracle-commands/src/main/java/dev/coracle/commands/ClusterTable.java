@@ -18,13 +18,14 @@ import java.util.stream.Stream;
 /** Formats the status reports of a cluster's members as a human-readable table. */
 final class ClusterTable {
     private static final int MAX_LIMITS = 20;
-    private static final Pattern LIMIT_OF_EFFECTS = Pattern.compile("(.*: )?(pending events and messages|timers|keys)");
+    private static final Pattern LIMIT_OF_EFFECTS =
+            Pattern.compile("(.*: )?(pending events and messages|received messages|timers|keys)");
 
     private static final List<String> HEAD =
             List.of("NODE", "ADDRESS", "ROLE", "TERM", "LAST", "APPLIED", "BEHIND", "SNAPSHOT", "FREE", "VERSION");
 
     private static final List<String> HEAD_OF_HOSTS = List.of(
-            "NODE", "ADDRESS", "ROLE", "GROUPS", "LEADING", "LEADERLESS", "BEHIND", "STOPPED", "FREE", "VERSION");
+            "HOST", "ADDRESS", "ROLE", "GROUPS", "LEADING", "LEADERLESS", "BEHIND", "STOPPED", "FREE", "VERSION");
 
     private ClusterTable() {}
 
@@ -109,7 +110,7 @@ final class ClusterTable {
 
     /**
      * Returns whether to print how much of a memory limit is used. Many groups have limits for pending events and
-     * messages, for timers and for idempotency keys. To keep the output short, those limits are printed only if more
+     * messages, for received messages, for timers and for idempotency keys. To keep the output short, those limits are printed only if more
      * than 1% is used. All other limits are always printed.
      */
     private static boolean isWorthALine(Usage usage) {

@@ -33,7 +33,7 @@ final class GroupTable {
         List<String> lines = new ArrayList<>();
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(
-                name == null ? "GROUP" : "NODE",
+                name == null ? "GROUP" : "HOST",
                 "TYPE",
                 "STATE",
                 "LEADER",
@@ -81,7 +81,7 @@ final class GroupTable {
 
     private static List<String> hosts(GroupSurvey survey) {
         List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("NODE", "ADDRESS", "ROLE", "LEADING", "LEADERLESS", "STOPPED", "TOLERATE NO FAILURE"));
+        rows.add(List.of("HOST", "ADDRESS", "ROLE", "LEADING", "LEADERLESS", "STOPPED", "TOLERATE NO FAILURE"));
         for (Member host : survey.hosts()) {
             HostStatus status = survey.answer(host);
             rows.add(

@@ -19,7 +19,7 @@ final class PlacementTable {
     static List<String> lines(PlacementStatus status) {
         PlacementDetails details = status.details();
         List<List<String>> hosts = new ArrayList<>(
-                List.of(List.of("NODE", "ZONE", "REPLICAS", "LEADING", "HEAP", "FREE DISK", "TAKES REPLICAS")));
+                List.of(List.of("HOST", "ZONE", "REPLICAS", "LEADING", "HEAP", "FREE DISK", "TAKES REPLICAS")));
         for (PlacementStatus.Host host : status.hosts()) {
             PlacementDetails.Room room = details.rooms().get(host.id());
             hosts.add(List.of(
