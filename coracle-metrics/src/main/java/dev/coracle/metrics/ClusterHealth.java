@@ -106,6 +106,10 @@ final class ClusterHealth {
         return countVoters(MemberReport::isRunning) > countVoters(report -> true) / 2;
     }
 
+    boolean hasFailedVoter() {
+        return countVoters(report -> !condition(report).works()) > 0;
+    }
+
     static String survives(int spare) {
         return ", survives " + (spare == 0 ? "no failure" : spare == 1 ? "one failure" : spare + " failures");
     }
@@ -155,9 +159,19 @@ final class ClusterHealth {
         if (!report.unreadyReason().isEmpty()) {
             return new Condition(Severity.WARNING, "Not ready: " + report.unreadyReason(), false);
         }
-        return problemsOf(report).isEmpty()
+        return problemsOf(report).stream().allMatch(ClusterHealth::isGroupWarning)
                 ? new Condition(Severity.OK, "Healthy", true)
                 : new Condition(Severity.WARNING, "Needs attention", true);
+    }
+
+    /**
+     * Returns whether a host's problem is only a warning of a working replica, for example about a failing publisher.
+     * The status page marks the group for such a warning, and not the host that happens to lead the group.
+     */
+    private static boolean isGroupWarning(String problem) {
+        return (Phrase.REPLICA_WARNS.isIn(problem) || Phrase.MORE_REPLICAS_WARN.isIn(problem))
+                && !Phrase.REPLICA_HANGS.isIn(problem)
+                && !Phrase.DISK_FULL.isIn(problem);
     }
 
     /**

@@ -82,6 +82,9 @@ final class HostsHealth {
             detail += " Every group can lose " + (spare == 1 ? "one" : String.valueOf(spare)) + " of its hosts.";
         }
         String survives = groups.isEmpty() || GroupsJson.isUsed(placement) ? "" : ClusterHealth.survives(spare);
+        if (hosts.hasFailedVoter()) {
+            return new ClusterHealth.Verdict(Severity.WARNING, "Degraded" + survives, detail, problems);
+        }
         if (count(group -> condition(group).severity() != Severity.OK) > 0) {
             return new ClusterHealth.Verdict(Severity.WARNING, "Groups need attention", detail, problems);
         }

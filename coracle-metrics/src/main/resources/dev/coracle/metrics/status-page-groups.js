@@ -96,7 +96,7 @@ function showColumns(hosts) {
       title: `Node ${host.id}, ${host.address}: ${host.condition}`,
     })),
     {text: 'State', kind: 'state'},
-    ...['Size', 'Timers', 'Keys'].map(text => ({text, kind: 'figure'})),
+    ...['Size', 'Timers', 'Idempotency keys'].map(text => ({text, kind: 'figure'})),
   ]);
 }
 

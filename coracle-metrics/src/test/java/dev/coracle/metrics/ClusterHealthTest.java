@@ -117,6 +117,13 @@ class ClusterHealthTest {
             case "warns" -> List.of("its certificate expires soon");
             case "hangs" -> List.of("its state machine hangs: it has been applying entry 5");
             case "receives" -> List.of("its replica of \"g\" warns: node 3 does not vote yet: it is catching up");
+            case "publisher-fails" ->
+                List.of(
+                        "its replica of \"g\" warns: its publisher fails",
+                        "2 more replicas have warnings; the status of the groups has them");
+            case "replica-hangs" -> List.of("its replica of \"g\" warns: its state machine hangs; entry 5");
+            case "replica-full" -> List.of("its replica of \"g\" warns: its disk is nearly full");
+            case "replica-stopped" -> List.of("its replica of \"g\" has stopped; the status of the groups says why");
             case "full" -> List.of("its disk is nearly full");
             default -> List.of();
         };

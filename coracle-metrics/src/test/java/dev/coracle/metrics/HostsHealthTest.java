@@ -22,12 +22,13 @@ class HostsHealthTest {
             ok ok ok                             | Lff fLf     | OK       | Healthy, survives one failure         | 0
             ok ok receives                       | Lff         | OK       | Healthy, survives one failure         | 0
             ok ok ok ok ok                       | Lff-- --fLf | OK       | Healthy, survives one failure         | 0
-            ok ok dead                           | Lff fLf fLf | WARNING  | Groups need attention                 | 3
-            ok ok ok ok dead                     | -Lf-f --Lff | WARNING  | Groups need attention                 | 2
-            ok ok ok ok dead                     | Lffff       | WARNING  | Groups need attention                 | 0
-            ok ok ok ok dead                     | Lff--       | WARNING  | Needs attention, survives one failure | 0
+            ok ok dead                           | Lff fLf fLf | WARNING  | Degraded, survives no failure         | 3
+            ok ok ok ok dead                     | -Lf-f --Lff | WARNING  | Degraded, survives no failure         | 2
+            ok ok ok ok dead                     | Lffff       | WARNING  | Degraded, survives one failure        | 0
+            ok ok ok ok dead                     | Lff--       | WARNING  | Degraded, survives one failure        | 0
+            ok ok ok dead-learner                | Lff-        | WARNING  | Needs attention, survives one failure | 0
             ok ok ok                             | Lfs fLu fLf | WARNING  | Groups need attention                 | 2
-            leaderless leaderless dead dead      | Lff- fL-f   | WARNING  | Groups need attention                 | 2
+            leaderless leaderless dead dead      | Lff- fL-f   | WARNING  | Degraded, survives no failure         | 2
             ok ok ok ok                          | Lff- -sss   | CRITICAL | A group does not serve                | 0
             ok ok dead                           | L-- --L     | CRITICAL | A group does not serve                | 0
             ok ok ok                             | hff nnn Lss | CRITICAL | 3 groups do not serve                 | 0
@@ -50,6 +51,21 @@ class HostsHealthTest {
                     .filteredOn(problem -> problem.startsWith("groups"))
                     .isEqualTo(atRisk == 0 ? List.of() : List.of("groups that one more failure would stop: " + atRisk));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "publisher-fails, OK",
+        "replica-hangs, WARNING",
+        "replica-full, WARNING",
+        "replica-stopped, WARNING",
+        "warns, WARNING"
+    })
+    void aHostIsMarkedOnlyForItsOwnProblems(String state, Severity severity) {
+        List<MemberReport> reports = ClusterHealthTest.reports(state + " ok ok");
+
+        assertThat(new ClusterHealth(reports, true).condition(reports.get(0)).severity())
+                .isEqualTo(severity);
     }
 
     private static HostStatus status(long host, Map<String, String> layouts) {

@@ -42,6 +42,6 @@ public final class WarningClassifier {
      * whole host hangs.
      */
     public static String ofReplica(String text) {
-        return text.replace(Phrase.HANGS.words(), " hangs; ");
+        return text.replace(Phrase.HANGS.words(), Phrase.REPLICA_HANGS.words());
     }
 }

@@ -31,6 +31,15 @@ public enum Phrase {
     /** Starts a host's warning about one of its replicas. */
     REPLICA("its replica of "),
 
+    /** Follows the group's name when a host reports a warning of one of its replicas. */
+    REPLICA_WARNS(" warns: "),
+
+    /** Replaces {@link #HANGS} when a host reports a warning of one of its replicas. */
+    REPLICA_HANGS(" hangs; "),
+
+    /** Follows the number of replicas whose warnings a host has omitted from its status. */
+    MORE_REPLICAS_WARN(" more replicas have warnings"),
+
     /** The problem reported for a host that has not responded to the replica placement planner. */
     HOST_SILENT("it does not answer"),
 

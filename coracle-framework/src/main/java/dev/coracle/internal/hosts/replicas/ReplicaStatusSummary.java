@@ -48,11 +48,13 @@ record ReplicaStatusSummary(long host, List<ReplicaStatusSample> samples, int el
         for (ReplicaStatusSample sample : warning.subList(0, Math.min(MAX_LISTED, warning.size()))) {
             sample.status()
                     .warnings()
-                    .forEach(text -> warnings.add(subject(sample) + "warns: " + WarningClassifier.ofReplica(text)));
+                    .forEach(text -> warnings.add(subject(sample).stripTrailing()
+                            + Phrase.REPLICA_WARNS.words()
+                            + WarningClassifier.ofReplica(text)));
         }
         if (warning.size() > MAX_LISTED) {
-            warnings.add(
-                    warning.size() - MAX_LISTED + " more replicas have warnings; the status of the groups has them");
+            warnings.add(warning.size() - MAX_LISTED + Phrase.MORE_REPLICAS_WARN.words()
+                    + "; the status of the groups has them");
         }
         return warnings;
     }
