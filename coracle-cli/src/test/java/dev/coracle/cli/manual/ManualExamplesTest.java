@@ -9,15 +9,19 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The Java blocks of the manual compile, by the rules of {@link Examples}. {@code -Dpage=locks} selects one page. */
@@ -64,18 +68,33 @@ class ManualExamplesTest {
                                         page.blocks("text").get(0).code().split("\n"))));
     }
 
-    @Test
-    void theUnitTestsOfEntitiesPass() throws Exception {
-        Page page = Page.read("docs/guide/entities-testing.md");
+    @ParameterizedTest
+    @ValueSource(strings = {"entities-testing.md", "entities-recipes.md"})
+    void theUnitTestsOfEntitiesPass(String name) throws Exception {
+        Page page = Page.read("docs/guide/" + name);
+        List<String> classes = Page.matches(Pattern.compile("(?m)^class (\\w+Test) \\{$"), page.text());
+        assertThat(classes).isNotEmpty();
         Examples.compile(List.of(page), folder);
         try (var loader = new URLClassLoader(
                 new URL[] {folder.toUri().toURL()}, getClass().getClassLoader())) {
-            Class<?> tests = loader.loadClass(Examples.packageOf(page) + ".OrderTest");
-            assertThat(tests.getDeclaredMethods())
-                    .filteredOn(method -> method.isAnnotationPresent(Test.class))
-                    .isNotEmpty()
-                    .allSatisfy(method -> ReflectionSupport.invokeMethod(method, ReflectionSupport.newInstance(tests)));
+            for (String each : classes) {
+                Class<?> tests = loader.loadClass(Examples.packageOf(page) + "." + each);
+                assertThat(tests.getDeclaredMethods())
+                        .filteredOn(method -> method.isAnnotationPresent(Test.class))
+                        .isNotEmpty()
+                        .allSatisfy(
+                                method -> ReflectionSupport.invokeMethod(method, ReflectionSupport.newInstance(tests)));
+            }
         }
+    }
+
+    @Test
+    void theInstallPageNamesTheRocksDbVersionOfTheBuild() throws IOException {
+        String pom = Files.readString(Page.ROOT.resolve("coracle-rocksdb/pom.xml"));
+        String version =
+                Page.matches(Pattern.compile("<rocksdb.version>(.*?)<"), pom).get(0);
+
+        assertThat(Page.read("docs/guide/install.md").text()).contains("<version>" + version + "</version>");
     }
 
     private Page withOwnPortAndDirectory(Page page) {
