@@ -82,18 +82,23 @@
     <nullaway.version>0.14.4</nullaway.version>
     <checkstyle.version>11.0.0</checkstyle.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
-    <!-- The JVMs of the tests live for seconds, in which a simple collector and a simple compiler cost least. The sizes spare them full collections while they load classes. -->
-    <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</coracle.test.jvm>
+    <!--
+      Test JVMs live for seconds, so the serial collector and the C1 compiler cost least. The sizes avoid full collections during
+      class loading. Bytecode verification is off, except in the executions that test other versions of libraries.
+    -->
+    <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</coracle.test.jvm>
     <!-- The same for the long tests. Modules whose tests compute for minutes choose the optimizing compiler. -->
-    <coracle.test.jvm.long>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m</coracle.test.jvm.long>
+    <coracle.test.jvm.long>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</coracle.test.jvm.long>
     <!-- More options for them; empty unless a profile below sets it. -->
     <coracle.test.jvm.options/>
     <!-- How many JVMs run the test classes of a module. Three modules are built at a time, and each JVM costs seconds of warm-up. -->
     <coracle.test.forks>1</coracle.test.forks>
-    <!-- The number for modules beside which little else is built. -->
-    <coracle.test.forks.alone>2</coracle.test.forks.alone>
+    <!-- The number for modules beside which little else is built. The profiles `full` and `long` raise this number and the next. -->
+    <coracle.test.forks.alone>1</coracle.test.forks.alone>
     <!-- The number for modules whose tests spend much of their time waiting for timeouts, sockets and disks. -->
-    <coracle.test.forks.waiting>2</coracle.test.forks.waiting>
+    <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
+    <!-- The number for modules whose tests also wait, and on which all the remaining modules depend. -->
+    <coracle.test.forks.bottleneck>2</coracle.test.forks.bottleneck>
     <!-- The tags of the tests to run and to leave out. The profiles `full`, `long` and `background` choose others. -->
     <coracle.test.groups/>
     <coracle.test.excluded.groups>slow,long</coracle.test.excluded.groups>
@@ -364,7 +369,9 @@
       <properties>
         <coracle.test.excluded.groups>long</coracle.test.excluded.groups>
         <coracle.test.forks>2</coracle.test.forks>
+        <coracle.test.forks.alone>2</coracle.test.forks.alone>
         <coracle.test.forks.waiting>3</coracle.test.forks.waiting>
+        <coracle.test.forks.bottleneck>3</coracle.test.forks.bottleneck>
         <coracle.full>true</coracle.full>
       </properties>
     </profile>
@@ -393,23 +400,21 @@
       <id>long</id>
       <properties>
         <coracle.test.groups>long | (slow &amp; jdk)</coracle.test.groups>
+        <coracle.test.forks.alone>2</coracle.test.forks.alone>
+        <coracle.test.forks.waiting>2</coracle.test.forks.waiting>
         <coracle.test.jvm>${coracle.test.jvm.long}</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>
     </profile>
 
     <!--
-      The long tests that only compute: `mvn -Pbackground verify`. Each planted bug loads the
-      project's classes anew and runs them for seconds, so the optimizing compiler would double the processor time. The other
-      tests have verified those classes.
+      The long tests that only compute: `mvn -Pbackground verify`. Each planted bug reloads the project's classes and runs them
+      for seconds, so the optimizing compiler would double the processor time.
     -->
     <profile>
       <id>background</id>
       <properties>
         <coracle.test.groups>background</coracle.test.groups>
-        <coracle.test.forks.alone>1</coracle.test.forks.alone>
-        <coracle.test.forks.waiting>1</coracle.test.forks.waiting>
-        <coracle.test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</coracle.test.jvm>
         <coracle.test.excluded.groups/>
       </properties>
     </profile>

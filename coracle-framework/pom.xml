@@ -10,7 +10,7 @@
   <name>Coracle framework</name>
   <description>Replicated state machines with membership changes, request forwarding, linearizable reads and TLS.</description>
   <properties>
-    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+    <coracle.test.forks>${coracle.test.forks.bottleneck}</coracle.test.forks>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>
@@ -34,36 +34,6 @@
             <netty.version>${netty.version}</netty.version>
           </systemPropertyVariables>
         </configuration>
-        <executions>
-          <!-- A member beside an application that brings Netty 4.1, as those with Spring Boot 3 or Vert.x 4 do. -->
-          <execution>
-            <id>netty-4.1</id>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <reportNameSuffix>netty-4.1</reportNameSuffix>
-              <test>NettyTest</test>
-              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-              <classpathDependencyExcludes>
-                <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-codec-http2</artifactId>
-                  <version>${netty41.version}</version>
-                </additionalClasspathDependency>
-                <additionalClasspathDependency>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-handler-proxy</artifactId>
-                  <version>${netty41.version}</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-              <systemPropertyVariables>
-                <netty.version>${netty41.version}</netty.version>
-              </systemPropertyVariables>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -75,4 +45,48 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <!-- A member beside an application that brings Netty 4.1, as those with Spring Boot 3 or Vert.x 4 do. -->
+              <execution>
+                <id>netty-4.1</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <reportNameSuffix>netty-4.1</reportNameSuffix>
+                  <argLine>${coracle.test.jvm} ${coracle.test.jvm.options} -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
+                  <test>NettyTest</test>
+                  <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+                  <classpathDependencyExcludes>
+                    <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
+                  </classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <additionalClasspathDependency>
+                      <groupId>io.netty</groupId>
+                      <artifactId>netty-codec-http2</artifactId>
+                      <version>${netty41.version}</version>
+                    </additionalClasspathDependency>
+                    <additionalClasspathDependency>
+                      <groupId>io.netty</groupId>
+                      <artifactId>netty-handler-proxy</artifactId>
+                      <version>${netty41.version}</version>
+                    </additionalClasspathDependency>
+                  </additionalClasspathDependencies>
+                  <systemPropertyVariables>
+                    <netty.version>${netty41.version}</netty.version>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

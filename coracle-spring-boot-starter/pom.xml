@@ -106,12 +106,14 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-surefire-plugin</artifactId>
             <executions>
-              <!-- The same classes in an application with Spring Boot 4. -->
+              <!-- Runs the tests again with Spring Boot 4. The tag boot-3 marks expensive tests whose subject is not Spring Boot. -->
               <execution>
                 <id>spring-boot-4</id>
                 <goals><goal>test</goal></goals>
                 <configuration>
                   <reportNameSuffix>spring-boot-4</reportNameSuffix>
+                  <argLine>--enable-native-access=ALL-UNNAMED ${coracle.test.jvm} ${coracle.test.jvm.options} -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
+                  <excludedGroups>long,boot-3</excludedGroups>
                   <excludes><exclude>**/*LongTest.java</exclude><exclude>**/*$*</exclude></excludes>
                   <classpathDependencyExcludes combine.self="override">
                     <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>

@@ -29,34 +29,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <!-- Beside an application that brings Netty 4.1, as those with Spring Boot 3 or Vert.x 4 do. -->
-          <execution>
-            <id>netty-4.1</id>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <reportNameSuffix>netty-4.1</reportNameSuffix>
-              <test>HttpTransportTest#threeNodesReachEachOther+aSnapshotIsStoredBeforeItsMessageArrives</test>
-              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
-              <!-- That version cannot count its buffers. -->
-              <systemPropertyVariables><coracle.leaks>false</coracle.leaks></systemPropertyVariables>
-              <classpathDependencyExcludes>
-                <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
-              </classpathDependencyExcludes>
-              <additionalClasspathDependencies>
-                <additionalClasspathDependency>
-                  <groupId>io.netty</groupId>
-                  <artifactId>netty-codec-http</artifactId>
-                  <version>${netty41.version}</version>
-                </additionalClasspathDependency>
-              </additionalClasspathDependencies>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <!-- Tests run on the class path, and use what the module does not read. -->
@@ -65,4 +37,42 @@
       </plugin>
     </plugins>
   </build>
+  <profiles>
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <!-- Beside an application that brings Netty 4.1, as those with Spring Boot 3 or Vert.x 4 do. -->
+              <execution>
+                <id>netty-4.1</id>
+                <goals><goal>test</goal></goals>
+                <configuration>
+                  <reportNameSuffix>netty-4.1</reportNameSuffix>
+                  <argLine>${coracle.test.jvm} ${coracle.test.jvm.options} -XX:+UnlockDiagnosticVMOptions -XX:+BytecodeVerificationRemote</argLine>
+                  <test>HttpTransportTest#threeNodesReachEachOther+aSnapshotIsStoredBeforeItsMessageArrives</test>
+                  <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+                  <!-- That version cannot count its buffers. -->
+                  <systemPropertyVariables><coracle.leaks>false</coracle.leaks></systemPropertyVariables>
+                  <classpathDependencyExcludes>
+                    <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>
+                  </classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <additionalClasspathDependency>
+                      <groupId>io.netty</groupId>
+                      <artifactId>netty-codec-http</artifactId>
+                      <version>${netty41.version}</version>
+                    </additionalClasspathDependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -10,7 +10,7 @@
   <name>Coracle WAL</name>
   <description>A node's write-ahead log and snapshot files, in etcd's formats.</description>
   <properties>
-    <coracle.test.forks>${coracle.test.forks.waiting}</coracle.test.forks>
+    <coracle.test.forks>${coracle.test.forks.bottleneck}</coracle.test.forks>
   </properties>
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-node</artifactId></dependency>

@@ -38,9 +38,10 @@ public final class Jvm {
         return jvm;
     }
 
-    /** A JVM with a heap of 256 MiB and the serial collector. */
+    /** A JVM with a heap of 256 MiB and the serial collector. It skips bytecode verification to start faster. */
     public static Jvm small(String... options) {
-        Jvm jvm = with("-XX:+UseSerialGC", "-Xmx256m");
+        Jvm jvm = with(
+                "-XX:+UseSerialGC", "-Xmx256m", "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote");
         jvm.options.addAll(List.of(options));
         return jvm;
     }
