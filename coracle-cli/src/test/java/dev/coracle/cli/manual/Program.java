@@ -1,8 +1,7 @@
 package dev.coracle.cli.manual;
 
-import static org.assertj.core.api.Assertions.fail;
-
 import dev.coracle.examples.ThisProgram;
+import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Jvm;
 import java.io.File;
 import java.io.IOException;
@@ -10,14 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /** The processes of a page's program, which work in one folder. */
 final class Program implements AutoCloseable {
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
-
     private final Path folder;
     private final String mainClass;
     private final List<Run> runs = new ArrayList<>();
@@ -65,21 +60,25 @@ final class Program implements AutoCloseable {
     }
 
     Run await(List<Run> among, String what, Predicate<List<String>> condition) throws IOException {
-        long start = System.nanoTime();
-        while (System.nanoTime() - start < PATIENCE_NANOS) {
-            for (Run run : among) {
-                if (condition.test(run.lines())) {
-                    return run;
+        List<Run> matching = new ArrayList<>();
+        try {
+            Await.until(what, () -> {
+                for (Run run : among) {
+                    if (condition.test(run.lines())) {
+                        matching.add(run);
+                    }
                 }
+                return !matching.isEmpty();
+            });
+            return matching.get(0);
+        } catch (AssertionError e) {
+            StringBuilder printed = new StringBuilder();
+            for (Run run : runs) {
+                printed.append("\n--- process ").append(run.argument()).append('\n');
+                printed.append(Files.readString(run.output()));
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+            throw new AssertionError("no process printed\n" + what + printed, e);
         }
-        StringBuilder printed = new StringBuilder();
-        for (Run run : runs) {
-            printed.append("\n--- process ").append(run.argument()).append('\n');
-            printed.append(Files.readString(run.output()));
-        }
-        return fail("no process printed\n" + what + printed);
     }
 
     List<Run> living() {

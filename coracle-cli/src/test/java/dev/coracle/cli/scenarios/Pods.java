@@ -10,12 +10,10 @@ import dev.coracle.testsupport.Ports;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -224,18 +222,13 @@ final class Pods implements AutoCloseable {
 
     /** Repeats a step until it succeeds. An election may fail any request. */
     static void repeat(Runnable step) {
-        long deadline = System.nanoTime() + Await.TIMEOUT.toNanos();
-        while (true) {
+        Await.untilAsserted(() -> {
             try {
                 step.run();
-                return;
-            } catch (RuntimeException | AssertionError e) {
-                if (System.nanoTime() - deadline > 0) {
-                    throw e;
-                }
-                LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
+            } catch (RuntimeException e) {
+                throw new AssertionError(e);
             }
-        }
+        });
     }
 
     @Override
