@@ -71,6 +71,7 @@ class ClusterCommandTest {
     }
 
     @Test
+    @Tag("slow")
     void aMemberBeginsANewClusterOnceItsDirectoryWasNamed() throws Exception {
         Path directory = root.resolve("a");
         try (Raft<String, Long, Counter> raft = start(directory)) {

@@ -142,6 +142,7 @@ class MountedCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void aSingleMemberHasNoGroups(@TempDir Path directory) throws Exception {
         try (var member = member(directory).start()) {
             assertThat(run("cluster", "groups", "--at=" + member.raftAddress())).isEqualTo(1);

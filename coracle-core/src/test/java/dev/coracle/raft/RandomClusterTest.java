@@ -27,6 +27,8 @@ class RandomClusterTest {
     private static final int SEEDS = 400;
 
     @Test
+    @Tag("slow")
+    @Tag("hashes")
     void staysSafeUnderAnyTroubleAndAgreesAfterIt() throws IOException {
         Long only = Long.getLong("coracle.seed");
         if (only != null) {

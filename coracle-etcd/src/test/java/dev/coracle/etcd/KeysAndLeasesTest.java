@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Raft;
 import dev.coracle.store.StoreLimits;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class KeysAndLeasesTest extends Served {
@@ -134,6 +135,7 @@ class KeysAndLeasesTest extends Served {
     }
 
     @Test
+    @Tag("slow")
     void renewalsAreAnsweredInOrderAlsoAfterTheHalfClose() {
         long id = grant();
         RawClient.Exchange renewals = client.open("etcdserverpb.Lease/LeaseKeepAlive");

@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class LocksAndElectionsTest extends Served {
     private static final String ELECTION = "v3electionpb.Election/";
 

@@ -61,8 +61,12 @@ class MixedHostsTest {
         current.close();
     }
 
+    static List<Path> releases() throws IOException {
+        return Released.oldestAndNewest(Released.oldestAndNewestWithPlacement());
+    }
+
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("dev.coracle.server.testing.Released#oldestAndNewestWithPlacement")
+    @MethodSource("releases")
     void eachVersionServesTheOther(Path version) throws Exception {
         process = Released.start(version, HostParticipant.class);
         released = Side.in(process);

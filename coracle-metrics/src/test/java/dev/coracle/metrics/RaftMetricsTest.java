@@ -117,6 +117,7 @@ class RaftMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void countWhatFails() {
         Raft<Long, Long, Sum> member = cluster.leader();
         long other = cluster.members().stream()
@@ -153,6 +154,7 @@ class RaftMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void ofAStoppedMemberSayThatItHasNoLeader() {
         Raft<Long, Long, Sum> member = cluster.any();
         double committed = scrape(member).value("etcd_server_proposals_committed_total");

@@ -54,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The spans as OpenTelemetry's SDK exports them. All data of the application has the word "secret". */
 @Timeout(120)
+@Tag("slow")
 class RequestObservationsTest {
     private static final Duration TICK = Duration.ofMillis(30);
     private static final GroupType<String, String, Echo> ECHO =

@@ -109,6 +109,8 @@ class RocksDbClusterTest {
     }
 
     @Test
+    @Tag("slow")
+    @Tag("jdk")
     void aDirectoryGoesOnWithTheKindOfLogThatItBeganWith() throws StartException, StorageException {
         try (Raft<Long, Long, Sum> raft = builder("a", ANY_PORT).start()) {
             raft.propose(1L).join();

@@ -6,8 +6,11 @@ import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
+@Tag("jdk")
 class RocksDbContractTest extends LogStoreContract {
     @TempDir
     private Path root;

@@ -130,6 +130,7 @@ class UnusedSettingsTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("boot-3")
     void noPropertyIsIgnoredInSilence(Shape shape) {
         boolean hasStore = shape.name().startsWith("STORE");
         List<String> values = new ArrayList<>(VALUES);

@@ -8,11 +8,13 @@ import dev.coracle.RaftException;
 import dev.coracle.testsupport.Ports;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What a new user gets wrong is answered with its remedy. */
 @Timeout(60)
+@Tag("slow")
 class FirstMistakesTest {
     @Test
     void aMemberWithoutADirectory() {

@@ -82,6 +82,7 @@ class FuturesTest {
     }
 
     @Test
+    @Tag("slow")
     void aCancellationThatRacesWithTheGrantLeaksNothing() {
         long seed = System.nanoTime();
         System.out.println("FuturesTest: seed " + seed);

@@ -72,6 +72,7 @@ class LockRolesTest {
     }
 
     @Test
+    @Tag("slow")
     void silenceIsNoRefusal() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
             Store client = Store.builder()

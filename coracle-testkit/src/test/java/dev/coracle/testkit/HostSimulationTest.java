@@ -31,6 +31,7 @@ class HostSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void hostsSurviveTheFaultsAndASeedRepeatsItsRun() {
         SeedReport report = run(SMALL_SEED, new HashSet<>());
 

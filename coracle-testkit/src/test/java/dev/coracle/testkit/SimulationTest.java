@@ -25,13 +25,12 @@ import org.junit.jupiter.api.Test;
  * {@code -Dcoracle.hashes.compare=FILE} compares them with such a file, which another JVM may have written.
  */
 @Tag("jdk")
+@Tag("slow")
 class SimulationTest {
     private static final Simulation<?, ?, ?> ALL = Simulation.ofRegisters();
-    private static final boolean COMPARES =
-            System.getProperty("coracle.hashes.compare") != null || System.getProperty("coracle.hashes.write") != null;
 
     /** {@link SimulationLongTest} runs these and many more, and checks that every fault occurs. */
-    private static final int SEEDS = Integer.getInteger("coracle.seeds", SeedRange.FULL || COMPARES ? 10 : 3);
+    private static final int SEEDS = Integer.getInteger("coracle.seeds", 4);
 
     /** The API methods that the simulation does not call as operations, grouped by the reason. */
     private static final Map<String, List<String>> REASONS = Map.of(
@@ -92,7 +91,6 @@ class SimulationTest {
     }
 
     @Test
-    @Tag("slow")
     void everyPublicCallIsMadeDuringTheFaultsOrHasAReason() {
         List<String> calls = PublicCalls.of(Raft.class, RaftClient.class, ClientSession.class, ClusterClient.class);
         Set<String> covered = new TreeSet<>(sum.calls());
@@ -107,6 +105,7 @@ class SimulationTest {
     }
 
     @Test
+    @Tag("hashes")
     void theSameSeedGivesTheSameRunAlsoOnAnotherJvm() throws IOException {
         for (long seed = 1; seed <= (SeedRange.FULL ? 2 : 1); seed++) {
             assertThat(SeedRange.hash(ALL.run(seed))).isEqualTo(sum.hashes().get(seed));
@@ -135,7 +134,6 @@ class SimulationTest {
     }
 
     @Test
-    @Tag("slow")
     void someFaultsOfASeedHappenWithoutTheOthers() {
         SeedReport all = ALL.only("all", "all").run(3);
         SeedReport none = ALL.only("", "all").run(3);

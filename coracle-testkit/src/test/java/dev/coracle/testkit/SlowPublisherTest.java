@@ -16,11 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A deletion, which waits for about 15 seconds, meets a publisher that takes as many seconds as its event says. */
+@Tag("slow")
 class SlowPublisherTest {
     private static final Topic<Long> SECONDS = Topic.of("seconds", Codec.int64());
     private static final GroupType<Long, Long, ?> TYPE = GroupType.of(

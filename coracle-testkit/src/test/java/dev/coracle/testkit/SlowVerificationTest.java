@@ -7,8 +7,10 @@ import dev.coracle.RaftException;
 import dev.coracle.testkit.internal.application.RegisterWorkload;
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class SlowVerificationTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 

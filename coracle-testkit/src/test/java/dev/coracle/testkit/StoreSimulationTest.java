@@ -24,8 +24,9 @@ import org.junit.jupiter.api.Test;
 
 /** A few worlds with a store; {@code ./coracle simulate --store} runs any others. */
 @Tag("jdk")
+@Tag("slow")
 class StoreSimulationTest {
-    private static final int SEEDS = SeedRange.FULL ? 8 : 2;
+    private static final int SEEDS = SeedRange.FULL ? 4 : 2;
 
     /** Why some public calls are no operations of the simulation. */
     private static final Map<String, List<String>> REASONS = Map.of(

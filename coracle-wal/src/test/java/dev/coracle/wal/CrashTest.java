@@ -10,12 +10,14 @@ import dev.coracle.sim.SimDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random work on a log whose machine dies at random operations, and the question after each death: is what is found
  * what the log was after some record that was appended at or behind the last one that was synced?
  */
+@Tag("slow")
 final class CrashTest {
     private static final long FIRST_SEED = 20260101;
     private static final int RUNS = 300;

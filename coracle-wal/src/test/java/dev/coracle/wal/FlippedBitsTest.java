@@ -89,6 +89,7 @@ final class FlippedBitsTest {
     }
 
     @Tag("long")
+    @Tag("quarter-2")
     @Test
     void everyFlippedBitOfAClosedLogIsFoundOrHarmless() throws IOException, StorageException {
         log.open().close();
@@ -102,6 +103,7 @@ final class FlippedBitsTest {
     }
 
     @Tag("long")
+    @Tag("quarter-2")
     @Test
     void everyFlippedBitOfALogThatAnotherProgramWroteIsFoundUpToTheCommitIndex() throws IOException, StorageException {
         log.forgetMark();
@@ -122,6 +124,7 @@ final class FlippedBitsTest {
     }
 
     @Tag("long")
+    @Tag("quarter-2")
     @Test
     void everyFlippedBitOfTheMarkChangesNothing() throws IOException, StorageException {
         log.open().close();

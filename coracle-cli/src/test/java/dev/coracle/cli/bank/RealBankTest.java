@@ -27,11 +27,13 @@ class RealBankTest {
     Path directory;
 
     @Test
+    @Tag("quarter-1")
     void onTheHeap() {
         run((site, random) -> new Bank(site, HeapAccount::new, random), Set.of(), Long.getLong("coracle.seed", 1));
     }
 
     @Test
+    @Tag("quarter-2")
     void onRocksDb() {
         run((site, random) -> new Bank(site, RocksDbAccount::new, random), Set.of(), Long.getLong("coracle.seed", 2));
     }

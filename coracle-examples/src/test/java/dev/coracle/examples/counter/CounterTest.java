@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class CounterTest {
     private static Raft<Long, Long, Counter> start(Path directory) throws Exception {
         return Raft.builder(new Counter(), Codec.int64(), Codec.int64())

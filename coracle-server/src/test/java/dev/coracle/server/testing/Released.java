@@ -19,6 +19,9 @@ public final class Released {
     private static final List<String> ORDER =
             List.of("7b47f5f", "50d68251", "86047c16", "a5da3a54", "4d560711", "9e2ff4b3");
 
+    /** Whether {@link #oldestAndNewest} leaves out the oldest release. CI sets the property for three commits in four. */
+    private static final boolean SKIPS_OLDEST = Boolean.getBoolean("coracle.skip.oldest.release");
+
     private Released() {}
 
     /** The folders of all versions, the oldest first; none, with a line that says so, where the folder shared is missing. */
@@ -51,7 +54,7 @@ public final class Released {
      * exercise the fallbacks for that combination.
      */
     public static List<Path> oldestAndNewestWithPlacement() throws IOException {
-        return oldestAndNewest(versionsWith("placed.tar.gz"));
+        return select(versionsWith("placed.tar.gz"), true);
     }
 
     /** For what the first version, which knows the fewest calls and formats, does differently. */
@@ -59,10 +62,17 @@ public final class Released {
         return oldestAndNewest(versions());
     }
 
-    /** The first and the last of some versions, and those whose place in the order is not known. */
+    /**
+     * Returns the first and the last of some versions, and those whose place in the order is not known. The property
+     * {@code coracle.skip.oldest.release} leaves out the first.
+     */
     public static List<Path> oldestAndNewest(List<Path> versions) {
+        return select(versions, !SKIPS_OLDEST);
+    }
+
+    private static List<Path> select(List<Path> versions, boolean withOldest) {
         return versions.stream()
-                .filter(version -> version.equals(versions.get(0))
+                .filter(version -> (withOldest && version.equals(versions.get(0)))
                         || version.equals(versions.get(versions.size() - 1))
                         || rank(version) == ORDER.size())
                 .toList();

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Shows on a few bugs that planting, compiling, loading and finding work; {@link PlantedBugsTest} plants them all. */
+@Tag("slow")
 class PlantedBugsMachineryTest {
     private static final Finder SCRIPTS = Scripts.own();
     private static final Finder FEW_CLUSTERS = Seeds.randomClusters(20);

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A client makes more calls at once than gRPC may carry unconfirmed, before it has a connection with frames. */
 @Timeout(120)
+@Tag("slow")
+@Tag("jdk")
 class CallBurstTest {
     private static final Duration LONG = Duration.ofSeconds(100);
     private static final int CALLS = 1_100;

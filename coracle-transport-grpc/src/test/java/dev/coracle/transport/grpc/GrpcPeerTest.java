@@ -47,11 +47,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** What our own nodes say to each other, and what becomes of those who say something else. */
+@Tag("slow")
+@Tag("jdk")
 class GrpcPeerTest {
     private static final Codec<Message> MESSAGES = EtcdCodec.INSTANCE.messages();
     private static final Codec<Batch> BATCHES = new Batch.Format(MESSAGES, 100);

@@ -36,9 +36,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Many groups on the transports of hosts. */
+@Tag("slow")
+@Tag("jdk")
 class HostTransportTest {
     private static final Duration PATIENCE = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
     private static final Batches FRAMES = new Batches(EtcdCodec.INSTANCE.messages(), 1_000);

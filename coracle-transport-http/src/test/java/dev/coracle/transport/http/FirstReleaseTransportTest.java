@@ -5,8 +5,11 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.raft.Message;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 
 /** The contract accepts a user's transport that has only the methods of the first release. Add none to it. */
+@Tag("slow")
+@Tag("jdk")
 class FirstReleaseTransportTest extends TransportContract {
     @Override
     protected Transport open(long id, String address, SnapshotStore snapshots) throws IOException {

@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Watches that are far behind, and skip the revisions of other spans. */
+@Tag("slow")
 class WatchHistoryScanTest {
     private final Applying store = new Applying();
 
