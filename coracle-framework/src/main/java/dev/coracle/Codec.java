@@ -4,6 +4,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.records.BytesCodec;
 import dev.coracle.internal.records.EnumEncoding;
 import dev.coracle.internal.records.FunctionBasedCodec;
+import dev.coracle.internal.records.GenericValueCodec;
 import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.records.RecordCodec;
@@ -312,5 +313,20 @@ public interface Codec<T extends @Nullable Object> {
      */
     static Shaped<@Nullable Object> ofType(Type type) {
         return new TypeCodec(type);
+    }
+
+    /**
+     * Returns a codec that reads and writes the values of a {@link Shaped#shape schema} without their classes. For
+     * Coracle's own modules; applications do not need this method.
+     *
+     * <p>A record is represented as a {@code List} of its fields, and a collection, array or optional as a {@code List}
+     * of its elements. A map is a {@code List} of alternating keys and values. An enum constant is its name. A value of
+     * a sealed interface is a {@code Map.Entry} of the permitted type's simple name and the value. Other values
+     * represent themselves. Trailing fields that are missing from a record's list have their default values.
+     *
+     * @throws IllegalArgumentException if the schema is corrupt
+     */
+    static Codec<@Nullable Object> ofShape(byte[] shape) {
+        return new GenericValueCodec(shape);
     }
 }

@@ -746,11 +746,12 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * turns off the check, and converts no data.</b> Use it only if no log, snapshot or other member contains an
      * affected value. Each member needs this setting for one start.
      *
-     * @param shapeId the ID of the new schema, as given in the error message; no other schema is accepted
+     * @param shapeId the ID of the new schema, as given in the error message, or several IDs separated by commas. No
+     *     other schema is accepted
      */
     public RaftBuilder<C, R, S> acceptCodecShape(String shapeId) {
         settings.require(
-                shapeId.matches("shape-[0-9a-f]{8}"),
+                shapeId.matches("shape-[0-9a-f]{8}(, ?shape-[0-9a-f]{8})*"),
                 "acceptCodecShape",
                 '"' + shapeId + '"',
                 "must be the id that the error names, such as shape-1a2b3c4d");

@@ -48,6 +48,17 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     }
 
     /**
+     * A request that has a second form for leaders of earlier releases. For Coracle's own modules; applications do not
+     * need this interface.
+     *
+     * @param <C> the type of the requests
+     */
+    interface Downgradable<C> {
+        /** Returns the request to send instead if the leader reports that this request has unknown fields. */
+        C forOlderLeader();
+    }
+
+    /**
      * A pending client request on the leader. The state machine must respond to it or refuse it before taking the next
      * call. For Coracle's own modules; applications do not need this interface.
      *
@@ -149,6 +160,22 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          * reason.
          */
         void wakeAt(Instant time);
+
+        /** Returns this member's ID within its group. */
+        default long memberId() {
+            return 0;
+        }
+
+        /** Returns the IDs of the group's other voters, in ascending order. */
+        default List<Long> otherVoters() {
+            return List.of();
+        }
+
+        /** Starts a transfer of the leadership to another voter. If the transfer fails, this member remains leader. */
+        default void transferLeadership(long voter) {}
+
+        /** Fails the pending calls with the given reason. Clients retry those calls until their timeouts expire. */
+        default void deferCalls(String reason) {}
     }
 
     /**

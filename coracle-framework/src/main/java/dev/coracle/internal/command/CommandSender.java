@@ -179,12 +179,29 @@ public final class CommandSender<C, R extends @Nullable Object> {
         PendingRequestTracker.Request<T> pending =
                 reads ? requests.newRead(promise, bytes.length) : requests.newCommand(promise, bytes.length);
         if (pending.tryAdmit()) {
-            LeaderTask<R> task = reads
-                    ? new QueryTask<>(bytes, options.results, null, false)
-                    : new StateMachineCallTask<>(bytes, mode, options.results, null);
-            new ResultMappingCall<>(requests.route(), task, deadlineNanos, reader, pending).begin();
+            new ResultMappingCall<>(
+                            requests.route(),
+                            taskOf(bytes, mode),
+                            fallbackOf(request, mode),
+                            deadlineNanos,
+                            reader,
+                            pending)
+                    .begin();
         }
         return promise;
+    }
+
+    private LeaderTask<R> taskOf(byte[] request, DecidingStateMachine.Mode mode) {
+        return mode == DecidingStateMachine.Mode.QUERY
+                ? new QueryTask<>(request, options.results, null, false)
+                : new StateMachineCallTask<>(request, mode, options.results, null);
+    }
+
+    @SuppressWarnings("unchecked") // A request is downgraded to another request of the same codec.
+    private @Nullable Supplier<LeaderTask<R>> fallbackOf(C request, DecidingStateMachine.Mode mode) {
+        return request instanceof DecidingStateMachine.Downgradable<?> newer
+                ? () -> taskOf(options.commands.encode((C) newer.forOlderLeader()), mode)
+                : null;
     }
 
     /** Returns the reason why a command must not be appended to the log, or null if the command is valid. */

@@ -6,6 +6,7 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.RefusalPhrase;
@@ -114,11 +115,14 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         // thread that sees the loss of leadership also sees this query.
         running = new Running(query, nowNanos, reply);
         try {
-            if (leads() && node.term() == term) {
-                answer(query, Math.max(0, deadlineNanos - nowNanos), deadlineNanos, reply);
-            } else {
+            if (!leads() || node.term() != term) {
                 reply.failed(new Failure(
                         Failure.Kind.NOT_LEADER, node.leader(), "leadership was lost before the query began"));
+            } else if (machine instanceof SchemaRecordingStateMachine recording && !recording.servesQueries()) {
+                reply.failed(ReplyCallbacks.failure(
+                        Failure.Kind.NO_LEADER, "the leader has not recorded the application's schemas; see its log"));
+            } else {
+                answer(query, Math.max(0, deadlineNanos - nowNanos), deadlineNanos, reply);
             }
         } finally {
             running = null;

@@ -9,6 +9,7 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,12 +24,15 @@ final class ResultMappingCall<R extends @Nullable Object, T extends @Nullable Ob
     ResultMappingCall(
             LeaderRequestRouter route,
             LeaderTask<R> task,
+            @Nullable Supplier<LeaderTask<R>> fallback,
             long deadlineNanos,
             Function<R, T> reader,
             PendingRequestTracker.Request<T> pending) {
         this.reader = reader;
         this.pending = pending;
-        attempt = new RetryingRequest<>(route, task, deadlineNanos, this).tracedBy(pending);
+        attempt = new RetryingRequest<>(route, task, deadlineNanos, this)
+                .tracedBy(pending)
+                .withFallback(fallback);
     }
 
     void begin() {

@@ -2,20 +2,17 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.Codec;
 import dev.coracle.StartException;
+import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.CodecSchemaMerger;
 import dev.coracle.internal.records.SchemaCompatibilityChecker;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Disk;
-import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -32,12 +29,10 @@ public final class CodecSchemaFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** The maximum file size, which is far more than any application's schema needs. */
-    private static final int MAX_BYTES = 16 << 20;
+    private final SchemaFileIo file;
 
-    private final Disk disk;
-    private final DataDirectory directory;
-    private final Path path;
+    /** The file that is read as long as {@link #file} does not exist. */
+    private final SchemaFileIo predecessor;
 
     /** The schema that {@code store} will write to the file, or null if the file is already up to date. */
     private volatile @Nullable CodecSchema changed;
@@ -49,24 +44,12 @@ public final class CodecSchemaFile {
     private volatile @Nullable CodecSchema beforeRollback;
 
     public CodecSchemaFile(Disk disk, DataDirectory directory) {
-        this(disk, directory, NAME);
+        this(new SchemaFileIo(disk, directory, NAME), new SchemaFileIo(disk, directory, NAME));
     }
 
-    /**
-     * Returns the file {@code shape-TYPE}, for a host's groups of one type. Capital letters and dots in the name are
-     * escaped, because a file system may ignore case, and a name that ends in {@code .tmp} would clash with another
-     * type's temporary file.
-     */
-    public static CodecSchemaFile ofType(Disk disk, DataDirectory directory, String type) {
-        String escaped =
-                type.replaceAll("[A-Z]", "!$0").toLowerCase(Locale.ROOT).replace('.', '+');
-        return new CodecSchemaFile(disk, directory, NAME + "-" + escaped);
-    }
-
-    private CodecSchemaFile(Disk disk, DataDirectory directory, String name) {
-        this.disk = disk;
-        this.directory = directory;
-        this.path = directory.path().resolve(name);
+    CodecSchemaFile(SchemaFileIo file, SchemaFileIo predecessor) {
+        this.file = file;
+        this.predecessor = predecessor;
     }
 
     /**
@@ -80,13 +63,13 @@ public final class CodecSchemaFile {
         CodecSchema shape =
                 CodecSchema.of(settings.commands, settings.results, settings.stateCodec, furtherCodecsOf(settings));
         try {
-            CodecSchema stored = disk.exists(path) ? read() : new CodecSchema(List.of(), List.of());
+            CodecSchema stored = read();
             if (shape.equals(stored)) {
                 return;
             }
-            if (stored != null && directory.holdsAnyLog()) {
+            if (stored != null && file.directory().holdsAnyLog()) {
                 requireCompatible(stored, shape, settings);
-                if (!settings.namedCodecs.isEmpty()) {
+                if (!settings.namedCodecs.isEmpty() || settings.machine instanceof SchemaRecordingStateMachine) {
                     // Merge the two schemas, so that the file still lists the types and fields that the application has
                     // removed. Stored data may still use them. That would go unnoticed at startup, because the values
                     // of the additional codecs in namedCodecs are not decoded then.
@@ -97,7 +80,7 @@ public final class CodecSchemaFile {
                 beforeRollback = SchemaCompatibilityChecker.removesAny(stored, shape) ? stored : null;
             }
         } catch (IOException e) {
-            throw ClusterIdentityFile.ioFailure("read", path, e);
+            throw ClusterIdentityFile.ioFailure("read", file.path(), e);
         }
         changed = shape;
     }
@@ -145,59 +128,50 @@ public final class CodecSchemaFile {
         String text =
                 changes.stream().map(SchemaCompatibilityChecker.Change::text).collect(Collectors.joining("; "));
         String setting = settings.name("acceptCodecShape");
-        if (shape.id().equals(settings.acceptCodecShape)) {
+        if (settings.acceptsCodecShape(shape.id())) {
             LOG.warn("{} accepts these changes, and can be removed now: {}", setting, text);
         } else if (changes.stream().noneMatch(SchemaCompatibilityChecker.Change::moved)
-                && NodeStartHistory.wasLastWrittenByOlderVersion(disk, directory.path())) {
+                && NodeStartHistory.wasLastWrittenByOlderVersion(
+                        file.disk(), file.directory().path())) {
             // Only warn, because the stored schema may be outdated. An older Coracle release has used this directory
             // since the schema file was written, and that release does not update the file.
             LOG.warn(
                     "{} may be outdated, since an older Coracle ran here, so these changes are accepted: {}",
-                    path,
+                    file.path(),
                     text);
         } else {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
-                    "the types of Codec.records have changed, so that the data in " + directory.path()
+                    "the types of Codec.records have changed, so that the data in "
+                            + file.directory().path()
                             + " would be misread"
                             + (settings.type.isEmpty() ? "" : " by the type \"" + settings.type + "\"") + ": " + text
                             + ". Undo this, and add new components only at the end of a"
                             + " record. If no log, snapshot or other member has a value that is affected, start once with "
-                            + setting + " set to " + shape.id());
+                            + settings.acceptCodecShapeAdvice(shape.id()));
         }
     }
 
+    /** Returns the stored schema, which is empty if there is no file, or null if the file is corrupt. */
     private @Nullable CodecSchema read() throws IOException {
-        try (DiskFile file = disk.open(path, Disk.Mode.READ)) {
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
-            file.read(bytes, 0);
-            return CodecSchema.decode(bytes.array());
+        byte[] bytes = file.read();
+        if (bytes == null && !predecessor.equals(file)) {
+            bytes = predecessor.read();
+        }
+        try {
+            return bytes == null ? new CodecSchema(List.of(), List.of()) : CodecSchema.decode(bytes);
         } catch (IllegalArgumentException e) {
             LOG.warn(
                     "{} is unreadable, so this start does not check the types of Codec.records: {}",
-                    path,
+                    file.path(),
                     e.getMessage());
             return null;
         }
     }
 
     private synchronized void write(@Nullable CodecSchema shape) {
-        if (shape == null) {
-            return;
-        }
-        Path temporary = path.resolveSibling(path.getFileName() + ".tmp");
-        try {
-            try (DiskFile file = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
-                file.write(ByteBuffer.wrap(shape.encode()), 0);
-                file.sync();
-            }
-            disk.rename(temporary, path);
-            disk.syncDirectory(directory.path());
-        } catch (IOException e) {
-            LOG.warn(
-                    "{} cannot be written, so the next start may miss a change of record types: {}",
-                    path,
-                    e.toString());
+        if (shape != null) {
+            file.write(shape.encode());
         }
     }
 }

@@ -6,8 +6,8 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.GroupTypeSchemaFiles;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaStartSettings;
 import dev.coracle.internal.records.CodecSchema;
@@ -182,16 +182,10 @@ final class ValidatedGroupDeclarations implements GroupTypeRegistry {
 
     /**
      * Checks for each group type that its codecs are compatible with the schemas with which the data directory was
-     * written. Returns the schema files by type name. Called once.
+     * written. Called once.
      */
-    Map<String, CodecSchemaFile> checkShapes(Disk disk, DataDirectory directory)
-            throws StartException, StorageException {
-        Map<String, CodecSchemaFile> shapes = new TreeMap<>();
-        for (Map.Entry<String, MemberConfiguration<?, ?, ?>> sample : samples.entrySet()) {
-            CodecSchemaFile shape = CodecSchemaFile.ofType(disk, directory, sample.getKey());
-            shape.check(sample.getValue());
-            shapes.put(sample.getKey(), shape);
-        }
+    GroupTypeSchemaFiles checkShapes(Disk disk, DataDirectory directory) throws StartException, StorageException {
+        GroupTypeSchemaFiles shapes = new GroupTypeSchemaFiles(disk, directory, samples);
         // Release the samples, which would otherwise keep their state machines in memory.
         samples.clear();
         return shapes;

@@ -17,7 +17,6 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
-import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
 import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.GroupAddressBook;
@@ -320,7 +319,7 @@ public final class GroupEngine<C, R extends @Nullable Object, S extends StateMac
                         .toList(),
                 context::hostedGroups,
                 () -> context.protocol().lacksVote(),
-                () -> effects.changes.isUnready() ? ChecksumMismatchResolver.UNREADY : "",
+                () -> effects.unreadyReason(),
                 resources.threads.heap(),
                 replica::sessionBytes,
                 resources.timing,

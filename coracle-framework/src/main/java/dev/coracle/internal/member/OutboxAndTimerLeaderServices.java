@@ -4,6 +4,7 @@ import dev.coracle.Usage;
 import dev.coracle.World;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
 import dev.coracle.internal.effects.leader.ClockComparisonPeers;
@@ -64,6 +65,7 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
     /** The loop that runs calls on the leader, or null unless the state machine is a {@link DecidingStateMachine}. */
     private final @Nullable DecidingStateMachineRunner<?, ?> decisions;
 
+    private final Supplier<String> schemaProblem;
     private final OutboxAndTimerState state;
     private final OutboxAndTimerMemoryLimits limits;
     private final OutboxAndTimerThread worker;
@@ -85,6 +87,10 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
         GroupMemberIdentity identity = context.identity();
         Supplier<CompatibilityVersion> logged = () -> membership.get().table().required();
         EntryTimestampClock clock = new EntryTimestampClock(node, resources.timing, resources.timer);
+        Supplier<CompatibilityVersion> required = () -> logged.get().max(gate.required());
+        schemaProblem = settings.machine instanceof SchemaRecordingStateMachine recording
+                ? () -> recording.schemaProblem(required.get().level())
+                : () -> "";
         OutboxAndTimerEntryProposer proposals = new OutboxAndTimerEntryProposer(node, resources.timing, clock);
         state = rules.state();
         limits = new OutboxAndTimerMemoryLimits(state, settings, resources.threads.heap());
@@ -143,8 +149,9 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
                                 closure,
                                 limits,
                                 report,
-                                () -> logged.get().max(gate.required()),
-                                new StateMachineLivenessProbe(view::members, context.caller(), proposals)),
+                                required,
+                                new StateMachineLivenessProbe(view::members, context.caller(), proposals),
+                                view::members),
                         tracker,
                         proposals,
                         worker,
@@ -211,6 +218,11 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
     @SuppressWarnings("unchecked") // The runner was created for the same command and result types.
     <C, R extends @Nullable Object> @Nullable DecidingStateMachineRunner<C, R> decisions() {
         return (DecidingStateMachineRunner<C, R>) decisions;
+    }
+
+    /** Returns why the member is not ready although it has caught up, or the empty string if the member is ready. */
+    String unreadyReason() {
+        return changes.isUnready() ? ChecksumMismatchResolver.UNREADY : schemaProblem.get();
     }
 
     List<String> warnings() {

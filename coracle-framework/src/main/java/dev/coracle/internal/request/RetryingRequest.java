@@ -9,6 +9,7 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,9 +43,12 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final Failure SEND_FAILED = ReplyCallbacks.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
 
+    /** The words with which all releases refuse a request that has more fields than they know. */
+    private static final String UNKNOWN_FIELDS = " components, and this version knows ";
+
     private final LeaderRequestRouter route;
     private final long number;
-    private final LeaderTask<T> task;
+    private volatile LeaderTask<T> task;
     private final long deadlineNanos;
     private final Reply<? super T> reply;
 
@@ -64,6 +68,10 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     private long tryDeadlineNanos;
     private int refusals;
+
+    /** Supplies the task to send instead if the leader cannot decode {@link #task}. Null if there is no such task. */
+    private @Nullable Supplier<LeaderTask<T>> fallback;
+
     private RequestTraceFactory.@Nullable Started trace;
     private @Nullable Failure lastFailure;
 
@@ -88,6 +96,12 @@ public final class RetryingRequest<T extends @Nullable Object>
      */
     public RetryingRequest<T> tracedBy(PendingRequestTracker.Request<?> request) {
         trace = request.trace;
+        return this;
+    }
+
+    /** Sets the task to send instead if the leader reports that the original task has unknown fields. */
+    public RetryingRequest<T> withFallback(@Nullable Supplier<LeaderTask<T>> older) {
+        fallback = older;
         return this;
     }
 
@@ -263,6 +277,13 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     @Override
     public void failed(Failure failure) {
+        Supplier<LeaderTask<T>> older = fallback;
+        if (older != null && !hasEnded() && failure.text().contains(UNKNOWN_FIELDS)) {
+            fallback = null;
+            task = older.get();
+            route.park(this, 0);
+            return;
+        }
         if (hasEnded() || !mayRetry(failure)) {
             end(failure, false);
             return;

@@ -484,4 +484,14 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public long startTimeoutNanos() {
         return requestTimeout.multipliedBy(START_TIMEOUTS).toNanos();
     }
+
+    /** Returns true if {@link #acceptCodecShape} lists the given schema ID. */
+    public boolean acceptsCodecShape(String id) {
+        return acceptCodecShape != null && acceptCodecShape.contains(id);
+    }
+
+    /** Returns the setting and value that would accept the given schema ID, in addition to those already accepted. */
+    public String acceptCodecShapeAdvice(String id) {
+        return name("acceptCodecShape") + " set to " + id + (acceptCodecShape == null ? "" : "," + acceptCodecShape);
+    }
 }

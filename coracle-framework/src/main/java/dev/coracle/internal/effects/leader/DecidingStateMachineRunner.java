@@ -1,6 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.Codec;
+import dev.coracle.Member;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.ReplyCallbacks;
@@ -18,6 +19,7 @@ import dev.coracle.node.transport.Burst;
 import dev.coracle.raft.Check;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -56,7 +58,8 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
             OutboxAndTimerMemoryLimits limits,
             OutboxAndTimerStatusReporter report,
             Supplier<CompatibilityVersion> requiredVersion,
-            StateMachineLivenessProbe probe) {}
+            StateMachineLivenessProbe probe,
+            Supplier<List<Member>> members) {}
 
     private final DecidingStateMachine<C, R> machine;
     private final Codec<C> commands;
@@ -391,6 +394,31 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         @Deprecated
         public boolean isTimeForRisks() {
             return conditions.probe.isTimeForRisks(term, now.toEpochMilli());
+        }
+
+        @Override
+        public long memberId() {
+            return proposals.node().id();
+        }
+
+        @Override
+        public List<Long> otherVoters() {
+            return conditions.members.get().stream()
+                    .filter(member -> member.role() != Member.Role.LEARNER && member.id() != memberId())
+                    .map(Member::id)
+                    .sorted()
+                    .toList();
+        }
+
+        @Override
+        public void transferLeadership(long voter) {
+            Objects.requireNonNull(proposals.node().get())
+                    .transferLeadership(voter, timing.nanoTime() + timing.electionNanos(), ReplyCallbacks.ignored());
+        }
+
+        @Override
+        public void deferCalls(String reason) {
+            calls.failWaiting(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, reason));
         }
 
         @Override

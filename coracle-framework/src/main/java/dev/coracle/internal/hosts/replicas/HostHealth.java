@@ -187,8 +187,9 @@ public final class HostHealth implements HostedGroupsStatus {
                 return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
             }
         }
-        if (readiness.isReady()) {
-            return "";
+        String schemaProblem = replicas.schemaProblem();
+        if (readiness.isReady() || !schemaProblem.isEmpty()) {
+            return schemaProblem;
         }
         Set<String> sampled =
                 samples.stream().map(sample -> sample.status().name()).collect(Collectors.toSet());

@@ -183,6 +183,7 @@ public final class ReplicaFactory {
                 new World.Replica(
                         row.name(), row.id(), row.clusterId(), placed.memberId(), placed.key(), row.firstMembers()),
                 settings.machine);
+        files.shapes.attach(row.traits().type(), settings.machine);
         settings.budgets = budgets.forGroup(row.id());
         settings.skippedEntries = host.skippedEntries.stream()
                 .filter(entry -> entry.clusterId() == row.clusterId())

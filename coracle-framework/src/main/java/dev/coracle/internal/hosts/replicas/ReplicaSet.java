@@ -112,7 +112,7 @@ public final class ReplicaSet {
         }
         GroupCatalogueState before = Objects.requireNonNullElse(followed, GroupCatalogueState.EMPTY);
         if (followed == null) {
-            files.storeShapes();
+            files.shapes.store();
             factory.warnOfStraySkips(state);
             files.dropAllBut(state.groupsOn(root.id()).stream()
                     .map(row -> Objects.requireNonNull(row.replicaOn(root.id())).key())
@@ -320,5 +320,10 @@ public final class ReplicaSet {
 
     private CompletableFuture<?> forAll(Function<ReplicaSlot, CompletableFuture<?>> step) {
         return CompletableFuture.allOf(own.values().stream().map(step).toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Returns why the application's types keep the host from being ready, or the empty string if they do not. */
+    String schemaProblem() {
+        return files.shapes.unreadyReason();
     }
 }

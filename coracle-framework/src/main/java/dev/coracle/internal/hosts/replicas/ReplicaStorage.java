@@ -62,7 +62,7 @@ final class ReplicaStorage implements GroupStorage {
 
     @Override
     public void onUndecodableData() {
-        host.onUndecodableData(row.traits().type());
+        host.shapes.onUndecodableData(row.traits().type());
     }
 
     @Override

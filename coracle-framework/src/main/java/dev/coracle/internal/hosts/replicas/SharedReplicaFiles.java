@@ -10,8 +10,8 @@ import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.directory.GroupTypeSchemaFiles;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.state.SkippedEntryFiles;
@@ -28,8 +28,6 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +36,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The storage that a host's replicas share: the data directory, the log, and a {@link CodecSchemaFile} for each type.
+ * The storage that a host's replicas share: the data directory, the log, and the schema files.
  * Thread-safe.
  */
 public final class SharedReplicaFiles {
@@ -53,7 +51,7 @@ public final class SharedReplicaFiles {
     private final Disk disk;
     private final DataDirectory directory;
     private final HostStorage storage;
-    private final Map<String, CodecSchemaFile> shapes;
+    final GroupTypeSchemaFiles shapes;
 
     /**
      * Completes when the data directory may be unlocked, because no hung state machine can write to it any more.
@@ -74,8 +72,7 @@ public final class SharedReplicaFiles {
      *
      * @param shapes the codec schema files, by type name
      */
-    public SharedReplicaFiles(
-            Disk disk, DataDirectory directory, HostStorage storage, Map<String, CodecSchemaFile> shapes) {
+    public SharedReplicaFiles(Disk disk, DataDirectory directory, HostStorage storage, GroupTypeSchemaFiles shapes) {
         this.disk = disk;
         this.directory = directory;
         this.storage = storage;
@@ -188,15 +185,6 @@ public final class SharedReplicaFiles {
         } catch (StorageException closed) {
             return 0;
         }
-    }
-
-    /** Stores the codec schemas of all types. Called before the first replica starts. */
-    void storeShapes() {
-        shapes.values().forEach(CodecSchemaFile::store);
-    }
-
-    void onUndecodableData(String type) {
-        Objects.requireNonNull(shapes.get(type)).onUndecodableData();
     }
 
     /**

@@ -1,0 +1,144 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.StartException;
+import dev.coracle.effects.SchemaRecordingStateMachine;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The schema files of a host's group types. Each type has a {@link CodecSchemaFile}. A type whose state machine is a
+ * {@link SchemaRecordingStateMachine} also has the file {@code schemas-TYPE}, whose content the state machine defines.
+ * Such a type never changes {@code shape-TYPE}, which describes the values that earlier releases stored.
+ */
+public final class GroupTypeSchemaFiles {
+    private final Map<String, CodecSchemaFile> codecs = new TreeMap<>();
+    private final Map<String, Store> stores = new TreeMap<>();
+
+    /**
+     * Checks the application's types against the data directory.
+     *
+     * @param samples the settings of one replica for each type, by the type's name
+     */
+    public GroupTypeSchemaFiles(Disk disk, DataDirectory directory, Map<String, MemberConfiguration<?, ?, ?>> samples)
+            throws StartException, StorageException {
+        // One ID covers all types, so that the advice in an error still works if several types have changed.
+        int checksum = 0;
+        for (MemberConfiguration<?, ?, ?> sample : new TreeMap<>(samples).values()) {
+            if (sample.machine instanceof SchemaRecordingStateMachine machine) {
+                checksum = 31 * checksum + machine.schemaChecksum();
+            }
+        }
+        String id = "shape-" + HexFormat.of().toHexDigits(checksum);
+        List<String> problems = new ArrayList<>();
+        for (Map.Entry<String, MemberConfiguration<?, ?, ?>> entry : new TreeMap<>(samples).entrySet()) {
+            String type = entry.getKey();
+            SchemaFileIo shape = SchemaFileIo.ofType(disk, directory, CodecSchemaFile.NAME, type);
+            SchemaFileIo current = shape;
+            if (entry.getValue().machine instanceof SchemaRecordingStateMachine machine) {
+                current = SchemaFileIo.ofType(disk, directory, "codecs", type);
+                Store store =
+                        new Store(SchemaFileIo.ofType(disk, directory, "schemas", type), shape, entry.getValue(), id);
+                stores.put(type, store);
+                machine.setSchemaStore(store);
+                problems.add(machine.startProblem(directory.member().floor().level()));
+            }
+            CodecSchemaFile file = new CodecSchemaFile(current, shape);
+            file.check(entry.getValue());
+            codecs.put(type, file);
+        }
+        problems.removeIf(String::isEmpty);
+        if (!problems.isEmpty()) {
+            throw new StartException(StartException.Kind.CONTRADICTION, String.join("\n", problems));
+        }
+    }
+
+    /** Stores the codec schemas of all types. Called before the first replica starts. */
+    public void store() {
+        codecs.values().forEach(CodecSchemaFile::store);
+    }
+
+    /** Calls {@link CodecSchemaFile#onUndecodableData} for the given type. */
+    public void onUndecodableData(String type) {
+        Objects.requireNonNull(codecs.get(type)).onUndecodableData();
+    }
+
+    /** Gives a new replica's state machine access to the files of its type, if the state machine needs them. */
+    public void attach(String type, Object machine) {
+        if (machine instanceof SchemaRecordingStateMachine recording) {
+            recording.setSchemaStore(Objects.requireNonNull(stores.get(type)));
+        }
+    }
+
+    /** Returns why the application's types keep the host from being ready, or the empty string if they do not. */
+    public String unreadyReason() {
+        return stores.values().stream()
+                .map(store -> store.unreadyReason)
+                .filter(reason -> !reason.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    private static final class Store implements SchemaRecordingStateMachine.SchemaStore {
+        private final SchemaFileIo file;
+        private final byte @Nullable [] legacyShape;
+        private final boolean isAccepted;
+        private final String acceptAdvice;
+        private byte @Nullable [] content;
+        private volatile String unreadyReason = "";
+
+        Store(SchemaFileIo file, SchemaFileIo shape, MemberConfiguration<?, ?, ?> settings, String id)
+                throws StorageException {
+            this.file = file;
+            isAccepted = settings.acceptsCodecShape(id);
+            acceptAdvice = "start once with " + settings.acceptCodecShapeAdvice(id);
+            try {
+                // Files that were left in a directory without a log describe no data.
+                boolean hasData = file.directory().holdsAnyLog();
+                legacyShape = hasData ? shape.read() : null;
+                content = hasData ? file.read() : null;
+            } catch (IOException e) {
+                throw ClusterIdentityFile.ioFailure("read", file.path(), e);
+            }
+        }
+
+        @Override
+        public byte @Nullable [] legacyShape() {
+            return legacyShape;
+        }
+
+        @Override
+        public synchronized byte @Nullable [] read() {
+            return content;
+        }
+
+        @Override
+        public synchronized void write(byte[] bytes) {
+            content = bytes;
+            file.write(bytes);
+        }
+
+        @Override
+        public boolean isAccepted() {
+            return isAccepted;
+        }
+
+        @Override
+        public String acceptAdvice() {
+            return acceptAdvice;
+        }
+
+        @Override
+        public void setUnreadyReason(String reason) {
+            unreadyReason = reason;
+        }
+    }
+}

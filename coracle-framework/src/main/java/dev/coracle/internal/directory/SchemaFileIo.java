@@ -1,0 +1,65 @@
+package dev.coracle.internal.directory;
+
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads and atomically replaces one of the data directory's files that hold schemas. */
+record SchemaFileIo(Disk disk, DataDirectory directory, String name) {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    /** The maximum file size, which is far more than any application's schema needs. */
+    private static final int MAX_BYTES = 16 << 20;
+
+    /**
+     * Returns the file {@code PREFIX-TYPE}, for a host's groups of one type. Capital letters and dots in the type's name
+     * are escaped, because a file system may ignore case, and a name that ends in {@code .tmp} would clash with another
+     * type's temporary file.
+     */
+    static SchemaFileIo ofType(Disk disk, DataDirectory directory, String prefix, String type) {
+        String escaped =
+                type.replaceAll("[A-Z]", "!$0").toLowerCase(Locale.ROOT).replace('.', '+');
+        return new SchemaFileIo(disk, directory, prefix + "-" + escaped);
+    }
+
+    Path path() {
+        return directory.path().resolve(name);
+    }
+
+    /** Returns the file's content, or null if the file does not exist. */
+    byte @Nullable [] read() throws IOException {
+        if (!disk.exists(path())) {
+            return null;
+        }
+        try (DiskFile file = disk.open(path(), Disk.Mode.READ)) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), MAX_BYTES));
+            file.read(bytes, 0);
+            return bytes.array();
+        }
+    }
+
+    /** Replaces the file's content. A failure is only logged, because the file is merely a safeguard. */
+    void write(byte[] bytes) {
+        Path temporary = directory.path().resolve(name + ".tmp");
+        try {
+            try (DiskFile file = disk.open(temporary, Disk.Mode.CREATE_OR_TRUNCATE)) {
+                file.write(ByteBuffer.wrap(bytes), 0);
+                file.sync();
+            }
+            disk.rename(temporary, path());
+            disk.syncDirectory(directory.path());
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} cannot be written, so the next start may miss a change of record types: {}",
+                    path(),
+                    e.toString());
+        }
+    }
+}
