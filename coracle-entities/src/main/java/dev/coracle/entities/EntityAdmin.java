@@ -7,6 +7,7 @@ import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * Administrative operations on the entities of one type: inspecting an entity, listing, retrying or discarding
@@ -114,5 +115,18 @@ public interface EntityAdmin {
      */
     default CompletableFuture<List<String>> paused() {
         throw new UnsupportedOperationException("paused");
+    }
+
+    /**
+     * Rewrites the stored states, table rows and timers of all entities in the schemas of the running version, while the
+     * shards keep serving. Call this method after all hosts run that version. If the migration is interrupted, calling the
+     * method again continues the migration. Canceling the future stops the migration.
+     *
+     * @param progress receives a report after each step, and must return quickly
+     * @return a future that completes with the final report, which tells whether the type's declarations can be deleted.
+     *     The future fails if the cluster does not require format level 9
+     */
+    default CompletableFuture<MigrationReport> migrate(Consumer<MigrationReport> progress) {
+        throw new UnsupportedOperationException("migrate");
     }
 }

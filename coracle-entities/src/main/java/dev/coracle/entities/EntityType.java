@@ -2,9 +2,12 @@ package dev.coracle.entities;
 
 import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
+import dev.coracle.entities.internal.conversion.SchemaDeclarations;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Function;
 
 /**
  * The definition of a type of entity: its name, state class, commands, queries and tables. Instances are immutable, so
@@ -17,8 +20,12 @@ import java.time.Duration;
  * long left = Entities.of(host, TYPE).of("alice").call(new Book(-500)).join();
  * }</pre>
  *
- * <p>The classes of states, rows, requests and results may evolve according to the schema rules of
- * {@code Codec.records}. A host checks those rules each time it starts.
+ * <p>The classes of states, rows, commands and results may change between versions of the application. Without any
+ * declaration, you can add and reorder fields, widen or box a number, wrap a field in {@code Optional}, remove a result's
+ * field, and add constants, permitted classes, commands and tables. Declare other changes with methods such as
+ * {@link #renamedField}, {@link #droppedField} and {@link #migrate(Class, Function) migrate}. A host with an undeclared
+ * change does not start, or does not become ready. Keep a declaration until {@link EntityAdmin#migrate} reports that it
+ * can be deleted.
  *
  * @param <S> the type of the entities' state
  */
@@ -59,6 +66,92 @@ public interface EntityType<S> {
      * time must be between one second and 365 days. The default is one day.
      */
     EntityType<S> keepKeys(Duration time);
+
+    /**
+     * Returns a copy of this entity type in which a record's field takes the values that were stored under a former name.
+     *
+     * @param record the record that has the field: the state, a row, a request, a result, or a record nested in one
+     * @throws IllegalArgumentException if the record has no field {@code name}, or still has a field {@code formerName}
+     */
+    default EntityType<S> renamedField(Class<? extends Record> record, String formerName, String name) {
+        return EntitySchema.of(this).declare(all -> all.renamedField(record, formerName, name));
+    }
+
+    /**
+     * Returns a copy of this entity type in which an enum constant replaces the constant with a former name.
+     *
+     * @throws IllegalArgumentException if the enum still has a constant {@code formerName}
+     */
+    default EntityType<S> renamedConstant(Enum<?> constant, String formerName) {
+        return EntitySchema.of(this)
+                .declare(all -> all.renamedField(constant.getDeclaringClass(), formerName, constant.name()));
+    }
+
+    /**
+     * Returns a copy of this entity type in which a command, or another class that a sealed interface permits, replaces
+     * the class with a former simple name. Other classes can be renamed without a declaration.
+     */
+    default EntityType<S> renamedClass(Class<?> permitted, String formerName) {
+        return EntitySchema.of(this).declare(all -> all.renamedClass(permitted, formerName));
+    }
+
+    /**
+     * Returns a copy of this entity type in which a table has the rows that were stored under a former name. The table
+     * must also be listed in {@link #tables}.
+     */
+    default EntityType<S> renamedTable(Table<?, ?> table, String formerName) {
+        return EntitySchema.of(this).declare(all -> all.formerTable(formerName, table.name()));
+    }
+
+    /**
+     * Returns a copy of this entity type that discards the stored values of a field that was removed from a record.
+     *
+     * @throws IllegalArgumentException if the record still has the field
+     */
+    default EntityType<S> droppedField(Class<? extends Record> record, String formerName) {
+        return EntitySchema.of(this).declare(all -> all.droppedField(record, formerName));
+    }
+
+    /**
+     * Returns a copy of this entity type that discards the rows of a table that was removed. The rows use disk space until
+     * {@link EntityAdmin#migrate} deletes them.
+     */
+    default EntityType<S> droppedTable(String formerName) {
+        return EntitySchema.of(this).declare(all -> all.formerTable(formerName, ""));
+    }
+
+    /**
+     * Returns a copy of this entity type that converts stored states of a former class with a function.
+     *
+     * <pre>{@code
+     * TYPE.migrate(AccountV1.class, old -> new Account(BigDecimal.valueOf(old.cents(), 2)))
+     * }</pre>
+     *
+     * @param former a class with the fields that the state had before. Its name does not matter
+     * @see #migrate(Class, Class, Function)
+     */
+    default <O> EntityType<S> migrate(Class<O> former, Function<? super O, ? extends S> function) {
+        return migrate(former, stateClass(), function);
+    }
+
+    /**
+     * Returns a copy of this entity type that converts values of a former class with a function, wherever the current
+     * class occurs in a state, row, request or result.
+     *
+     * <p>The function runs each time an old value is read, so it must be quick, deterministic and free of side effects.
+     * If the function throws, the request that read the value fails, and the value stays unchanged. An older version of
+     * the application cannot read a converted value.
+     *
+     * @param former a class with the fields or constants that {@code current} had before. To convert a class that was
+     *     removed from a sealed interface, keep that class's simple name, and pass the interface as {@code current}
+     * @throws IllegalArgumentException if both classes have the same fields, so that their values cannot be told apart
+     */
+    default <O, N> EntityType<S> migrate(Class<O> former, Class<N> current, Function<? super O, ? extends N> function) {
+        Objects.requireNonNull(function, "function");
+        return EntitySchema.of(this)
+                .declare(all -> all.migration(
+                        new SchemaDeclarations.Migration(former, current, old -> function.apply(former.cast(old)))));
+    }
 
     /**
      * Registers this entity type and its shards with a host builder.

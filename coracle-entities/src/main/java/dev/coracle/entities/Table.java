@@ -21,7 +21,7 @@ public interface Table<K, V> {
     /**
      * Defines a table with the given name, key class and value class.
      *
-     * @param name the table's name, which must never change: 1 to 100 ASCII letters, digits, dots, hyphens and
+     * @param name the table's name: 1 to 100 ASCII letters, digits, dots, hyphens and
      *     underscores, beginning with a letter or digit
      * @param keys {@code Long.class} or {@code String.class}. String keys have at most 256 bytes in UTF-8, and are
      *     sorted by those bytes

@@ -6,6 +6,10 @@ import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.local.InProcessTestShards;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.SchemaTextFile;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -131,6 +135,28 @@ public final class TestEntities {
             return done.join();
         } catch (CompletionException e) {
             throw Refusal.in(e).map(RuntimeException.class::cast).orElse(RaftException.of(e));
+        }
+    }
+
+    /**
+     * Checks an entity type against a schema file in the application's repository, so that an undeclared change fails the
+     * build instead of the deployment. If the file does not exist, or if all changes are allowed, this method writes the
+     * current schemas to the file. Commit the file together with the change.
+     *
+     * @throws AssertionError if the type has an undeclared change. The message shows the declaration to add
+     * @throws IllegalArgumentException if the file is not a schema file
+     * @throws UncheckedIOException if the file cannot be read or written
+     */
+    public static void checkSchema(EntityType<?> type, Path file) {
+        try {
+            List<String> problems =
+                    SchemaTextFile.checkAndUpdate(EntitySchema.of(type).version(), file);
+            if (!problems.isEmpty()) {
+                throw new AssertionError("The entity type \"" + type.name() + "\" cannot read the data described in "
+                        + file + ":\n- " + String.join("\n- ", problems));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -23,6 +23,7 @@ import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.entities.internal.shard.ShardAccess;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,7 +66,7 @@ class HarmfulJobsTest {
     private static List<InMemoryShard> newShards() {
         PoisonJobCoordinator neighbours = new PoisonJobCoordinator();
         return IntStream.range(0, 8)
-                .mapToObj(i -> new InMemoryShard(TYPE, "accounts/" + i, neighbours))
+                .mapToObj(i -> ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/" + i, neighbours), 9))
                 .toList();
     }
 
@@ -168,7 +169,7 @@ class HarmfulJobsTest {
             account.set(new Account(0));
             account.schedule("t", START.plusSeconds(due), job);
         });
-        send(shard, new Input.Call(key, EntitySchema.of(TYPE).requests().encode(call), 0, null));
+        send(shard, new Input.Call(key, EntitySchema.of(TYPE).requests().encode(call), 0, null, 0));
     }
 
     @ParameterizedTest

@@ -129,7 +129,7 @@ class RealHostsTest {
                         0,
                         EntityType.of("accounts", Account.class, Account.Op.class)
                                 .tables(Table.of("bookings", Long.class, String.class))))
-                .hasMessageContaining("the row of bookings changed from Long to String");
+                .hasMessageContaining("has changed from Long to String");
         start(0, TYPE).awaitLeaders(LIMIT).join();
         booking(77).join();
         assertThat(outcome(accounts.of("k10").call(new Open(0), Once.key("open"))))
@@ -220,14 +220,5 @@ class RealHostsTest {
 
         assertThat(replica.stopped().get(LIMIT.toSeconds(), TimeUnit.SECONDS).text())
                 .contains("a query could not read the state", "checksum mismatch");
-    }
-
-    @Test
-    void aRemovedTableCannotComeBackWithOtherRows() throws Exception {
-        var bare = EntityType.of("accounts", Account.class, Account.Op.class);
-        hosts[0].close();
-        start(0, bare).close();
-        assertThatThrownBy(() -> start(0, bare.tables(Table.of("notes", String.class, Long.class))))
-                .hasMessageContaining("the row of notes changed from String to Long");
     }
 }

@@ -31,6 +31,7 @@ import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.entities.internal.shard.ShardAccess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -53,7 +54,8 @@ class ShardTest {
     private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
     private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
     private final List<Batch> batches = new ArrayList<>();
-    private InMemoryShard shard = new InMemoryShard(TYPE, "accounts/0");
+    private int level = 9;
+    private InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/0"), level);
     private Instant now = Instant.ofEpochSecond(1_000_000);
 
     private static byte[] bytes(Object request) {
@@ -67,7 +69,7 @@ class ShardTest {
     }
 
     private TestShardBatchContext.LocalCall call(Command<Account, ?> command) {
-        return queue(new Input.Call("ann", bytes(command), 0, null));
+        return queue(new Input.Call("ann", bytes(command), 0, null, 0));
     }
 
     private void receive(byte[] command) {
@@ -75,7 +77,7 @@ class ShardTest {
     }
 
     private Batch decide() {
-        return (Batch) shard.decide(new TestShardBatchContext(calls, now, 0)).orElse(null);
+        return (Batch) shard.decide(ShardAccess.turn(calls, now, level)).orElse(null);
     }
 
     private void settle() {
@@ -107,7 +109,7 @@ class ShardTest {
         Batch first = decide();
         call(new Open(2));
         Batch rival = decide();
-        assertThat(shard.query(new Input.Find("ann", 0)).value()).isEmpty();
+        assertThat(shard.query(new Input.Find("ann", 0, 0)).value()).isEmpty();
         shard.apply(first, log);
         assertThatThrownBy(() -> shard.apply(rival, log)).isInstanceOf(CommandRefusedException.class);
         call(new Open(3));
@@ -147,7 +149,7 @@ class ShardTest {
 
     @Test
     void aDeletedEntityLeavesNoRowAndRunsNoTimer() {
-        queue(new Input.Call("ann", bytes(new Open(0)), 0, "key"));
+        queue(new Input.Call("ann", bytes(new Open(0)), 0, "key", 0));
         call(rule(account -> {
             account.schedule("bad", now, broken());
             for (int i = 0; i < 700; i++) {
@@ -166,7 +168,10 @@ class ShardTest {
         now = now.plus(Duration.ofDays(2));
         settle();
         assertThat(again.outcome().orElseThrow().problem()).isNull();
-        assertThat(shard.rows()).extracting(row -> (char) row.key()[0]).containsExactly('H', 's');
+        assertThat(shard.rows())
+                .extracting(row -> (char) row.key()[0])
+                .containsOnly('H', 'S', 's')
+                .containsOnlyOnce('s');
         assertThat(shard.storedWork()).isEqualTo(DecidingStateMachine.StoredWork.NONE);
         assertThat(log.events(BOOKED)).isEmpty();
     }
@@ -176,7 +181,10 @@ class ShardTest {
         shard = new InMemoryShard(TYPE, "accounts/0", rows -> new RowStore() {
             @Override
             public byte[] get(byte[] key) {
-                throw new UncheckedIOException(new IOException("disk"));
+                if (key[0] == RowKeys.STATE) {
+                    throw new UncheckedIOException(new IOException("disk"));
+                }
+                return rows.get(key);
             }
 
             @Override
@@ -189,6 +197,7 @@ class ShardTest {
                 rows.write(writes);
             }
         });
+        settle();
         call(rule(account -> assertThatThrownBy(account::state)));
         assertThatThrownBy(this::decide).isInstanceOf(UncheckedIOException.class);
     }
@@ -216,7 +225,7 @@ class ShardTest {
         RaftException failure = call.outcome().orElseThrow().problem().exception();
         assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.RETRY);
         assertThat(failure).hasMessageContaining("cannot decode the state for \"ann\"");
-        Answer found = shard.query(new Input.Find("ann", 0));
+        Answer found = shard.query(new Input.Find("ann", 0, 0));
         assertThat(found.value()).isEqualTo(later);
         assertThat(EntitySchema.of(TYPE).states().read(later, found)).isEqualTo(new Account(5));
         var newer = Codec.ofType(Later[].class);
@@ -236,10 +245,10 @@ class ShardTest {
 
     private static List<Input> requests() {
         return List.of(
-                new Input.Call("ann", bytes(new Pay("bob", 1)), 7, "key"),
-                new Input.Ask("ann", bytes(new Bookings()), 7),
-                new Input.Find("ann", 7),
-                new Input.ListStates("", 5, 7),
+                new Input.Call("ann", bytes(new Pay("bob", 1)), 7, "key", 0),
+                new Input.Ask("ann", bytes(new Bookings()), 7, 0),
+                new Input.Find("ann", 7, 0),
+                new Input.ListStates("", 5, 7, 0),
                 new Input.Inspect("ann", 7),
                 new Input.ListParked(new WorkId("a", 1), 5, 7),
                 new Input.Unpark(new WorkId("ann", 9), true),
@@ -264,6 +273,8 @@ class ShardTest {
     /** The batches have a mark, and every kind of row. Released bytes must stay readable: add a file instead of changing this one. */
     @Test
     void theFormatsAreThoseOfTheFixture() throws IOException {
+        level = 8;
+        shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/0"), level);
         receive(bytes(new Book(1)));
         receive(bytes(new Open(9)));
         settle();
@@ -274,7 +285,7 @@ class ShardTest {
         List<String> lines = new ArrayList<>();
         HexFormat hex = HexFormat.of();
         for (Input request : Stream.concat(
-                        requests().stream(), Stream.of(new Input.Call("eve", bytes(new Book(1)), 7, "key")))
+                        requests().stream(), Stream.of(new Input.Call("eve", bytes(new Book(1)), 7, "key", 0)))
                 .toList()) {
             lines.add("request " + hex.formatHex(Input.CODEC.encode(request)));
             Answer answer = serve(request);
@@ -302,12 +313,21 @@ class ShardTest {
         assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/formats-1.txt")));
     }
 
+    private static Input taggedCall() {
+        Pay pay = new Pay("bob", 1);
+        return new Input.Call(
+                "ann", EntitySchema.of(TYPE).version().classOf(pay).schema().inline(bytes(pay)), 7, "key", 1);
+    }
+
     @Test
     void noMutatedRequestStopsTheShard() {
         call(new Open(1000));
         settle();
         Mutations mutations = new Mutations("requests", 1);
-        for (Input request : Stream.of(requests(), batches, List.of(new Input.Pause("Book"), new Input.Resume("Book")))
+        for (Input request : Stream.of(
+                        requests(),
+                        batches,
+                        List.of(new Input.Pause("Book"), new Input.Resume("Book"), new Input.Migrate(), taggedCall()))
                 .<Input>flatMap(List::stream)
                 .toList()) {
             mutations.read(Input.CODEC.encode(request), 300, 16 << 20, bytes -> {

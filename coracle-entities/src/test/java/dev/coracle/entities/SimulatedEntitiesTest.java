@@ -352,7 +352,7 @@ class SimulatedEntitiesTest {
                 .contains("only the leader of this group proposes");
         assertThat(outcome(on(0).of("ann")
                         .call(rule(account ->
-                                client.query(new Input.Find("ann", 0)).join()))))
+                                client.query(new Input.Find("ann", 0, 0)).join()))))
                 .contains("must not wait");
     }
 

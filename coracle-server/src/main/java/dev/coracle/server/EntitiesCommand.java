@@ -5,6 +5,7 @@ import dev.coracle.RaftException;
 import dev.coracle.commands.OptionsFromEnvironment;
 import dev.coracle.commands.RaftClientOptions;
 import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.MigrationReport;
 import dev.coracle.server.internal.base.Terminal;
 import dev.coracle.server.internal.entities.EntityPrinter;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "entities",
-        header = "Shows an entity, manages parked work, and pauses command classes.",
+        header = "Inspects and migrates entities, and manages their timers and messages.",
         description = {
             "",
             "  coracle entities show accounts alice --at HOST:PORT",
@@ -46,7 +48,8 @@ import picocli.CommandLine.Spec;
             EntitiesCommand.Discard.class,
             EntitiesCommand.Pause.class,
             EntitiesCommand.Resume.class,
-            EntitiesCommand.Paused.class
+            EntitiesCommand.Paused.class,
+            EntitiesCommand.Migrate.class
         })
 public final class EntitiesCommand {
     @Option(
@@ -236,6 +239,49 @@ public final class EntitiesCommand {
             boolean wasPaused = admin.resume(commandClass).join();
             int status = super.run(admin, out);
             return wasPaused ? status : fail("nothing was changed, because there is no such pause");
+        }
+    }
+
+    @Command(
+            name = "migrate",
+            description =
+                    "Rewrites stored values in the current schema, and tells whether declarations can be deleted.",
+            preprocessor = OptionsFromEnvironment.class)
+    static final class Migrate extends Operation {
+        private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+        private long printedNanos = System.nanoTime();
+
+        @Override
+        int run(EntityAdmin admin, PrintWriter out) {
+            MigrationReport report = admin.migrate(progress -> {
+                        if (System.nanoTime() - printedNanos >= PROGRESS_NANOS) {
+                            printedNanos = System.nanoTime();
+                            print(progress, out);
+                        }
+                    })
+                    .join();
+            print(report, out);
+            report.failures().forEach(text -> out.println("failed: " + Terminal.visible(text.codePoints())));
+            report.neededDeclarations()
+                    .forEach(text -> out.println("still needed: " + Terminal.visible(text.codePoints())));
+            if (report.failed() > 0) {
+                return fail(
+                        report.failed() + " values cannot be converted, and are unchanged. Deploy a version that can"
+                                + " convert them, and run this command again");
+            }
+            out.println(
+                    report.declarationsCanBeDeleted()
+                            ? "All declarations of former schemas can be deleted."
+                            : "Stored results or waiting messages still need these declarations. The others can be"
+                                    + " deleted. Run this command again after the idempotency keys have expired.");
+            return ExitCode.OK;
+        }
+
+        private static void print(MigrationReport report, PrintWriter out) {
+            out.println(report.finishedShards() + " of " + report.shards() + " shards done, " + report.scanned()
+                    + " values read, " + report.rewritten() + " rewritten, " + report.failed() + " failed");
+            out.flush();
         }
     }
 }

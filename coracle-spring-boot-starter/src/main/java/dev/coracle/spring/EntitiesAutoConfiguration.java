@@ -33,9 +33,12 @@ class EntitiesAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(RaftHostAutoConfiguration.class)
-    EntityGroups coracleEntityGroups(List<EntityType<?>> types) {
-        return new EntityGroups(
-                types.stream().<GroupType<?, ?, ?>>map(EntityType::groupType).toList());
+    EntityGroups coracleEntityGroups(List<EntityType<?>> types, RaftProperties properties) {
+        String accepted = properties.acceptCodecShape();
+        return new EntityGroups(types.stream()
+                .<GroupType<?, ?, ?>>map(type ->
+                        accepted == null ? type.groupType() : type.groupType().acceptCodecShape(accepted))
+                .toList());
     }
 
     @Bean

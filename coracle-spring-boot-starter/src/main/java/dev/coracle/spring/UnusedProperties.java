@@ -97,7 +97,8 @@ record UnusedProperties(StartedParts parts, ConfigurableListableBeanFactory bean
             return " on the entities " + entities + "; use EntityType.keepKeys"
                     + (isRefusedTime ? ". Other types take only a time from 10m to 365d from it" : "");
         }
-        if (!OF_MACHINE.contains(setting) && !isRefusedTime) {
+        if ((!OF_MACHINE.contains(setting) && !isRefusedTime)
+                || (setting.equals("acceptCodecShape") && !entities.isEmpty())) {
             return "";
         }
         Set<String> types = new TreeSet<>(beans.getBean(RaftHost.class).types());

@@ -33,7 +33,12 @@ class EntityBugsTest {
                     "rows/UncommittedRowOverlay",
                     "descending ? -1 : 1",
                     "1"),
-            bug("a request key is ignored", Promise.ONCE, "leader/EntityCallRunner", "kept != null", "false"),
+            bug(
+                    "a request key is ignored",
+                    Promise.ONCE,
+                    "leader/EntityCallRunner",
+                    "requestKey != null && kept != null",
+                    "false"),
             bug(
                     "a call that throws keeps its changes",
                     Promise.ATOMIC,
@@ -87,7 +92,7 @@ class EntityBugsTest {
                     "another command gets the answer of a request key",
                     Promise.ONCE,
                     "leader/EntityCallRunner",
-                    "kept.fingerprint() == fingerprint",
+                    "CommandFingerprint.isRetry(call.command(), kept, schemas)",
                     "true"),
             bug(
                     "a refund goes to the type that has refused",
@@ -105,7 +110,7 @@ class EntityBugsTest {
                     "a pause of one class is ignored",
                     Promise.PAUSES,
                     "leader/PausedCommandClasses",
-                    "names.contains(job.commandClass())",
+                    "names.contains(version.currentName(job.commandClass()))",
                     "false"),
             bug(
                     "a deletion does not count the work that it drops",

@@ -1,13 +1,17 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.EntitySchema;
 
 /** A message or a refund. */
 record Mail(Step step, String from, String to, boolean hasRefund) {
     static Mail of(Letter letter) {
         return new Mail(
-                (Step) EntitySchema.of(Account.TYPE).requests().values().decode(letter.command()),
+                (Step) EntitySchema.of(Account.TYPE)
+                        .requests()
+                        .values()
+                        .decode(new TaggedValue(letter.command()).value()),
                 letter.from(),
                 letter.to(),
                 letter.refund() != null);

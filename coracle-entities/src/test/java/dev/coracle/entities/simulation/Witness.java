@@ -199,7 +199,7 @@ final class Witness implements InvocationHandler {
 
     private boolean isNeededAtRest(byte[] key, byte[] value) {
         return switch (key[0]) {
-            case RowKeys.STATE, RowKeys.KEPT -> true;
+            case RowKeys.STATE, RowKeys.KEPT, RowKeys.SCHEMAS -> true;
             case RowKeys.CHORES -> value[0] == RowKeys.KEPT;
             case RowKeys.OWNED -> {
                 RowValueFormats.State owner =

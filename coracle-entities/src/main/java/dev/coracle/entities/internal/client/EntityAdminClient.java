@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.client;
 import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.format.Answer;
@@ -12,6 +13,7 @@ import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,7 +32,8 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     public CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit) {
         Input request = new Input.ListParked(
                 after.isEmpty() ? null : WorkId.parse(after), limit, EntityValueCodec.PARKED.checksum());
-        return MergedShardResultPage.of(router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED, limit)
+        return MergedShardResultPage.of(
+                        router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED::read, limit)
                 .thenApply(merged -> merged.toPage(row -> RowKeys.workIdOf(row).toString()));
     }
 
@@ -79,6 +82,11 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                                 Stream.concat(one.stream(), other.stream()).toList()))
                 .orElseThrow()
                 .thenApply(names -> names.stream().distinct().sorted().toList());
+    }
+
+    @Override
+    public CompletableFuture<MigrationReport> migrate(Consumer<MigrationReport> progress) {
+        return new ShardMigrationDriver(router, progress).start();
     }
 
     private CompletableFuture<Boolean> unpark(WorkId id, boolean discards) {

@@ -11,7 +11,8 @@ import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.schema.VersionedCodec;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -21,11 +22,13 @@ import org.jspecify.annotations.Nullable;
 /** Implements {@link Entities} by encoding commands and queries, and sending each to the shard of its entity. */
 public final class EntityClient<S> implements Entities<S> {
     private final EntitySchema<S> schema;
+    private final SchemaVersion version;
     private final EntityShardRouter router;
     private final @Nullable Duration timeout;
 
     public EntityClient(EntitySchema<S> schema, EntityShardRouter router, @Nullable Duration timeout) {
         this.schema = schema;
+        version = schema.version();
         this.router = router;
         this.timeout = timeout;
     }
@@ -37,12 +40,12 @@ public final class EntityClient<S> implements Entities<S> {
 
     @Override
     public CompletableFuture<Page<String, S>> list(String after, int limit) {
-        return MergedShardResultPage.of(
+        return MergedShardResultPage.<S>of(
                         router,
-                        new Input.ListStates(after, limit, schema.states().checksum()),
+                        new Input.ListStates(after, limit, schema.states().checksum(), version.state.schema.id),
                         Mode.QUERY,
                         timeout,
-                        schema.states(),
+                        version.state::read,
                         limit)
                 .thenApply(merged -> merged.toPage(row -> RowKeys.textAt(row, 1)));
     }
@@ -71,40 +74,50 @@ public final class EntityClient<S> implements Entities<S> {
 
         @Override
         public <R extends @Nullable Object> CompletableFuture<R> call(Command<S, R> command) {
-            return send(command, Mode.SINGLE, (bytes, shape) -> new Input.Call(key, bytes, shape, null));
+            return send(
+                    command,
+                    Mode.SINGLE,
+                    (bytes, result) -> new Input.Call(key, bytes, result.plain.checksum(), null, result.schema.id));
         }
 
         @Override
         public <R extends @Nullable Object> CompletableFuture<R> call(Command<S, R> command, Once once) {
-            return send(command, Mode.REPEATABLE, (bytes, shape) -> new Input.Call(key, bytes, shape, once.key()));
+            return send(
+                    command,
+                    Mode.REPEATABLE,
+                    (bytes, result) ->
+                            new Input.Call(key, bytes, result.plain.checksum(), once.key(), result.schema.id));
         }
 
         @Override
         public <R extends @Nullable Object> CompletableFuture<R> query(Query<S, R> query) {
-            return send(query, Mode.QUERY, (bytes, shape) -> new Input.Ask(key, bytes, shape));
+            return send(
+                    query,
+                    Mode.QUERY,
+                    (bytes, result) -> new Input.Ask(key, bytes, result.plain.checksum(), result.schema.id));
         }
 
         private <R extends @Nullable Object> CompletableFuture<R> send(
-                Object request, Mode mode, BiFunction<byte[], Integer, Input> input) {
-            EntityValueCodec<R> results = schema.requests().resultOf(request);
+                Object request, Mode mode, BiFunction<byte[], VersionedCodec, Input> input) {
+            SchemaVersion.RequestClass type = version.classOf(request);
             return router.<R>request(
                     shard,
-                    input.apply(schema.requests().encode(request), results.checksum()),
+                    input.apply(type.schema().inline(schema.requests().encode(request)), type.result()),
                     mode,
                     timeout,
-                    answer -> results.read(answer.orThrow(), answer));
+                    answer -> type.result().<R>read(answer.orThrow(), answer));
         }
 
         @Override
         public CompletableFuture<Optional<S>> find() {
             return router.request(
                     shard,
-                    new Input.Find(key, schema.states().checksum()),
+                    new Input.Find(key, schema.states().checksum(), version.state.schema.id),
                     Mode.QUERY,
                     timeout,
                     answer -> answer.orThrow().length == 0
                             ? Optional.empty()
-                            : Optional.of(schema.states().read(answer.value(), answer)));
+                            : Optional.of(version.state.<S>read(answer.value(), answer)));
         }
 
         @Override

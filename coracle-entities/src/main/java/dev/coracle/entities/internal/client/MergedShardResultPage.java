@@ -5,11 +5,11 @@ import dev.coracle.entities.Page;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Listing;
-import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -26,7 +26,7 @@ record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMor
             Input request,
             DecidingStateMachine.Mode mode,
             @Nullable Duration timeout,
-            EntityValueCodec<V> values,
+            BiFunction<byte[], Answer, V> values,
             int limit) {
         return IntStream.range(0, router.shards())
                 .mapToObj(shard -> router.<MergedShardResultPage<V>>request(
@@ -35,11 +35,11 @@ record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMor
                 .orElseThrow();
     }
 
-    private static <V> MergedShardResultPage<V> read(Answer answer, EntityValueCodec<V> values) {
+    private static <V> MergedShardResultPage<V> read(Answer answer, BiFunction<byte[], Answer, V> values) {
         Listing listing = Listing.CODEC.decode(answer.orThrow());
         return new MergedShardResultPage<>(
                 listing.items().stream()
-                        .map(item -> new Page.Entry<>(item.row(), values.read(item.value(), answer)))
+                        .map(item -> new Page.Entry<>(item.row(), values.apply(item.value(), answer)))
                         .toList(),
                 listing.hasMore());
     }

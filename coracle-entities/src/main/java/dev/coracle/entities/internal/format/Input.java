@@ -1,15 +1,13 @@
 package dev.coracle.entities.internal.format;
 
 import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A request to a shard, or an entry in the shard's log. Only {@link Batch} and {@link Letter} are stored in the log.
- *
- * <p>Several requests have a {@code shape} component. It is a checksum of the schema with which the caller will decode
- * the result.
  */
 public sealed interface Input
         permits Batch,
@@ -23,12 +21,27 @@ public sealed interface Input
                 Input.Unpark,
                 Input.Pause,
                 Input.Resume,
-                Input.ListPaused {
+                Input.ListPaused,
+                Input.Migrate {
     Codec<Input> CODEC = Codec.records(Input.class);
+
+    /**
+     * A request that identifies the schema with which the caller will decode the response. A command or query in the
+     * request has an inline {@linkplain TaggedValue tag}. Releases before level 9 neither send nor accept that form, and
+     * use a {@link #schema} of 0 and no tag instead.
+     */
+    interface Versioned extends DecidingStateMachine.Downgradable<Input> {
+        /** Returns the checksum by which releases before level 9 identify the response's schema. */
+        int shape();
+
+        /** Returns the ID of the response's schema. */
+        long schema();
+    }
 
     /** A request to run a command on an entity, with an optional idempotency key. */
     record Call(
-            String key, byte[] command, int shape, @Nullable String requestKey) implements Input {
+            String key, byte[] command, int shape, @Nullable String requestKey, long schema)
+            implements Input, Versioned {
         public Call {
             EntityStringValidator.entityKey(key);
             Objects.requireNonNull(command, "command");
@@ -36,28 +49,48 @@ public sealed interface Input
                 EntityStringValidator.checkKey("requestKey", requestKey, 1);
             }
         }
+
+        @Override
+        public Input forOlderLeader() {
+            return new Call(key, new TaggedValue(command).value(), shape, requestKey, 0);
+        }
     }
 
     /** A request to run a query on an entity. */
-    record Ask(String key, byte[] query, int shape) implements Input {
+    record Ask(String key, byte[] query, int shape, long schema) implements Input, Versioned {
         public Ask {
             EntityStringValidator.entityKey(key);
             Objects.requireNonNull(query, "query");
         }
+
+        @Override
+        public Input forOlderLeader() {
+            return new Ask(key, new TaggedValue(query).value(), shape, 0);
+        }
     }
 
     /** A request for an entity's state. The response is empty if the entity does not exist. */
-    record Find(String key, int shape) implements Input {
+    record Find(String key, int shape, long schema) implements Input, Versioned {
         public Find {
             EntityStringValidator.entityKey(key);
+        }
+
+        @Override
+        public Input forOlderLeader() {
+            return new Find(key, shape, 0);
         }
     }
 
     /** A request for a page of entity states. The response is a {@link Listing}. */
-    record ListStates(String after, int limit, int shape) implements Input {
+    record ListStates(String after, int limit, int shape, long schema) implements Input, Versioned {
         public ListStates {
             EntityStringValidator.checkKey("after", after, 0);
             EntityStringValidator.checkLimit(limit);
+        }
+
+        @Override
+        public Input forOlderLeader() {
+            return new ListStates(after, limit, shape, 0);
         }
     }
 
@@ -106,4 +139,7 @@ public sealed interface Input
     record ListPaused() implements Input {
         public static final Codec<List<String>> CLASSES = Codec.list(Codec.utf8());
     }
+
+    /** A request for the next step of a migration. The response is a {@link MigrationProgress}. */
+    record Migrate() implements Input {}
 }

@@ -17,6 +17,7 @@ public final class RowKeys {
     public static final byte LINE = 'l';
     public static final byte WAITING = 'w';
     public static final byte PARKED = 'p';
+    public static final byte SCHEMAS = 'S';
 
     // The key prefixes of the indexes that are sorted by time. The value of an index entry is the key of another row.
     public static final byte TIMERS = 'T';
@@ -30,6 +31,22 @@ public final class RowKeys {
 
     public static byte[] head() {
         return all((byte) 'H');
+    }
+
+    public static byte[] schemaHistory() {
+        return new byte[] {SCHEMAS, 'h'};
+    }
+
+    public static byte[] schema(long id) {
+        return with(new byte[] {SCHEMAS, 's'}, id);
+    }
+
+    public static byte[] migration() {
+        return new byte[] {SCHEMAS, 'm'};
+    }
+
+    public static byte[] membersWithoutShape() {
+        return new byte[] {SCHEMAS, 'w'};
     }
 
     /** Returns the key prefix of all rows of a kind. */
@@ -132,6 +149,16 @@ public final class RowKeys {
 
     public static boolean isTimer(byte[] owned) {
         return owned[entityEnd(owned) + Long.BYTES] == 0;
+    }
+
+    /** Returns the name of the table in the key of a table's row. */
+    public static String tableOf(byte[] row) {
+        int start = entityEnd(row) + Long.BYTES;
+        int end = start;
+        while (row[end] != 0) {
+            end++;
+        }
+        return new String(row, start, end - start, UTF_8);
     }
 
     public static String nameOfTimer(byte[] row) {

@@ -29,9 +29,10 @@ public final class RowValueFormats {
      * The stored outcome of a command that had an idempotency key.
      *
      * @param fingerprint the command's checksum and length, used to detect that a different command reuses the key
+     * @param commandSchema the ID of the schema of the checksummed bytes, or 0 for the schema of untagged commands
      */
     public record Kept(
-            long fingerprint, byte[] result, @Nullable Problem refusal) {}
+            long fingerprint, byte[] result, @Nullable Problem refusal, long commandSchema) {}
 
     /**
      * The bounds of one entity's queue of messages that are waiting behind a failed or paused message.

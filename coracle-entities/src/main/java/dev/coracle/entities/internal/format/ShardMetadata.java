@@ -29,6 +29,11 @@ public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, 
                 : Math.min(bytes, (received - progress.counts().taken()) * (receivedBytes / received));
     }
 
+    /** Returns true if a command has ever stored a state, a timer or a result in the shard. */
+    public boolean hasStoredValues() {
+        return progress.lastId() > 0;
+    }
+
     public StoredWork storedWork() {
         Progress.Counts counts = progress.counts();
         return new StoredWork(

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.Page;
@@ -10,14 +11,15 @@ import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.MigrationProgress;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
-import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,13 +28,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Handles {@link EntityAdmin} requests on a shard's leader. The requests see the uncommitted changes of the batch of
  * commands that the leader is building.
  */
 record EntityAdminHandler(
-        EntitySchema<?> schema,
+        ShardSchemas schemas,
         String group,
         UncommittedBatchState batch,
         TimerAndMessageQueue jobs,
@@ -42,7 +45,7 @@ record EntityAdminHandler(
     private static final int MAX_STATE_CHARS = 16_000;
     private static final int MAX_COMMAND_CHARS = 1_000;
 
-    Answer answer(Input request, int level) {
+    Answer answer(Input request, DecidingStateMachine.Turn<?, ?> turn) {
         if (request instanceof Input.Inspect inspect) {
             return EntityValueCodec.REPORTS.answer(
                     EntityValueCodec.REPORTS.encode(report(inspect.key())), inspect.shape());
@@ -60,12 +63,20 @@ record EntityAdminHandler(
             return EntityValueCodec.PARKED.answer(Listing.CODEC.encode(found), list.shape());
         }
         if (request instanceof Input.Pause pause) {
-            return pause(pause.commandClass(), level);
+            return pause(pause.commandClass(), turn.requiredLevel());
         }
         if (request instanceof Input.Resume resume) {
             Answer before = listPaused();
             paused.resume(resume.commandClass());
             return before;
+        }
+        if (request instanceof Input.Migrate) {
+            return schemas.usesTags()
+                    ? new Answer(
+                            MigrationProgress.CODEC.encode(new StoredValueRewriter(schemas, batch).step(turn)),
+                            null,
+                            null)
+                    : levelTooLow("migrating", "would not read the rewritten values");
         }
         if (request instanceof Input.ListPaused) {
             return listPaused();
@@ -75,20 +86,24 @@ record EntityAdminHandler(
 
     private Answer pause(String commandClass, int level) {
         if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
-            return Answer.of(Problem.refused(
-                    "level-too-low",
-                    "pausing needs level 9, because a leader of an earlier release would ignore the pause. Upgrade"
-                            + " all hosts, and run `coracle cluster require --level 9`"));
+            return levelTooLow("pausing", "would ignore the pause");
         }
-        List<String> known = schema.requests().commandClasses();
+        List<String> known = schemas.type.requests().commandClasses();
         if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
             return Answer.of(Problem.refused(
                     "unknown-class",
                     "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command of "
-                            + schema.name() + "; use one of " + known));
+                            + schemas.type.name() + "; use one of " + known));
         }
         paused.pause(commandClass, Progress.Suspicion.PAUSED_BY_OPERATOR);
         return listPaused();
+    }
+
+    private static Answer levelTooLow(String operation, String harm) {
+        return Answer.of(Problem.refused(
+                "level-too-low",
+                operation + " needs level 9, because a leader of an earlier release " + harm
+                        + ". Upgrade all hosts, and run `coracle cluster require --level 9`"));
     }
 
     private Answer listPaused() {
@@ -118,7 +133,7 @@ record EntityAdminHandler(
         return new EntityReport(
                 key,
                 group,
-                state.map(stored -> print(schema.states(), stored.value(), MAX_STATE_CHARS)),
+                state.map(stored -> print(schemas::decodeState, stored.value(), MAX_STATE_CHARS)),
                 firstOf(
                         RowKeys.timers(
                                 key,
@@ -171,12 +186,12 @@ record EntityAdminHandler(
     }
 
     private String print(byte[] command) {
-        return print(schema.requests().values(), command, MAX_COMMAND_CHARS);
+        return print(schemas::decodeRequest, command, MAX_COMMAND_CHARS);
     }
 
-    private static String print(EntityValueCodec<?> values, byte[] bytes, int maxChars) {
+    private static String print(Function<byte[], Object> decoder, byte[] bytes, int maxChars) {
         try {
-            return EntityStringValidator.shortened(String.valueOf(values.decode(bytes)), maxChars);
+            return EntityStringValidator.shortened(String.valueOf(decoder.apply(bytes)), maxChars);
         } catch (Throwable e) {
             return EntityStringValidator.shortened(
                             "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, maxChars)), maxChars)

@@ -8,11 +8,11 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
-import java.time.Duration;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +24,7 @@ final class EntityCallRunner {
     private final UncommittedBatchState batch;
     private final EntityHandlerRunner<?> rules;
     private final EntityAdminHandler admin;
-    private final Duration keyTime;
+    private final ShardSchemas schemas;
 
     /**
      * Whether a response has been produced for any request in this batch. If so, the batch must be written to the Raft
@@ -40,12 +40,12 @@ final class EntityCallRunner {
             UncommittedBatchState batch,
             EntityHandlerRunner<?> rules,
             EntityAdminHandler admin,
-            Duration keyTime) {
+            ShardSchemas schemas) {
         this.turn = turn;
         this.batch = batch;
         this.rules = rules;
         this.admin = admin;
-        this.keyTime = keyTime;
+        this.schemas = schemas;
     }
 
     /** Handles the next waiting client request. Returns false if no request is waiting. */
@@ -57,7 +57,7 @@ final class EntityCallRunner {
         Answer answer = call.request() instanceof Input.Call command
                 ? answer(command)
                 : call.isAdministration()
-                        ? admin.answer(call.request(), turn.requiredLevel())
+                        ? admin.answer(call.request(), turn)
                         : EntityQueryHandler.misdirected(call.request());
         if (answer == null) {
             call.refuseAsFull();
@@ -76,55 +76,48 @@ final class EntityCallRunner {
      */
     private @Nullable Answer answer(Input.Call call) {
         String requestKey = call.requestKey();
-        if (requestKey == null) {
-            return run(call);
-        }
-        byte[] row = RowKeys.with(RowKeys.of(RowKeys.KEPT, call.key()), requestKey);
-        long fingerprint = fingerprint(call.command());
-        RowValueFormats.Kept kept = batch.rows.get(row, RowValueFormats.KEPT);
-        if (kept != null) {
-            Problem refusal = kept.fingerprint() == fingerprint
+        byte[] row = requestKey == null ? null : RowKeys.with(RowKeys.of(RowKeys.KEPT, call.key()), requestKey);
+        RowValueFormats.Kept kept = row == null ? null : batch.rows.get(row, RowValueFormats.KEPT);
+        if (requestKey != null && kept != null) {
+            Problem refusal = CommandFingerprint.isRetry(call.command(), kept, schemas)
                     ? kept.refusal()
                     : Problem.refused(
                             Refusal.KEY_REUSED,
                             "request key: " + EntityStringValidator.quoted(requestKey)
                                     + " was already used by another command; give each command a key of its own");
-            return refusal == null ? rules.repeat(call, kept.result()) : Answer.of(refusal);
+            return refusal == null ? respond(call, kept.result()) : Answer.of(refusal);
         }
-        Answer answer = run(call);
-        if (answer != null && (answer.problem() == null || answer.problem().isRefusal())) {
-            batch.rows.put(
-                    row,
-                    RowValueFormats.KEPT.encode(
-                            new RowValueFormats.Kept(fingerprint, answer.value(), answer.problem())));
-            batch.chores.expireAfter(keyTime, row);
-        }
-        return answer;
-    }
-
-    private @Nullable Answer run(Input.Call call) {
         CommandChangeBuffer draft = new CommandChangeBuffer(batch);
-        Answer answer = rules.run(
+        Answer outcome = rules.run(
                 new EntityHandlerRunner.Order(
-                        call.key(),
-                        call.command(),
-                        call.shape(),
-                        call.requestKey() != null,
-                        null,
-                        turn::requiredApplicationVersion),
+                        call.key(), call.command(), true, row != null, null, turn::requiredApplicationVersion),
                 draft);
+        Answer answer = outcome.problem() == null ? respond(call, outcome.value()) : outcome;
         if (answer.problem() == null) {
             if (!OutboxCapacityChecker.exists(draft.outgoing(), false, turn)) {
                 return null;
             }
             draft.commit();
         }
+        if (row != null && (answer.problem() == null || answer.problem().isRefusal())) {
+            keep(row, CommandFingerprint.of(call.command(), schemas), outcome);
+        }
         return answer;
     }
 
-    private static long fingerprint(byte[] command) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(command);
-        return checksum.getValue() << Integer.SIZE | command.length;
+    private Answer respond(Input.Call call, byte[] result) {
+        return ResponseEncoder.ofResults(schemas, call, call.command()).answer(result);
+    }
+
+    private void keep(byte[] row, CommandFingerprint command, Answer outcome) {
+        boolean usesTags = schemas.usesTags();
+        batch.rows.put(
+                row,
+                RowValueFormats.KEPT.encode(new RowValueFormats.Kept(
+                        command.checksum(),
+                        usesTags ? outcome.value() : new TaggedValue(outcome.value()).value(),
+                        outcome.problem(),
+                        usesTags ? command.schema().id : 0)));
+        batch.chores.expireAfter(schemas.type.keyTime(), row);
     }
 }

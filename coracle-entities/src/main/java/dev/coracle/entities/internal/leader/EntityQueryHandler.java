@@ -8,27 +8,33 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
-import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 
 /** Runs queries against the applied rows, so that no caller sees the changes of a batch that may still be rejected. */
-public record EntityQueryHandler(EntityValueCodec<?> states, EntityHandlerRunner<?> rules, RowSource applied) {
+public record EntityQueryHandler(ShardSchemas schemas, EntityHandlerRunner<?> rules, RowSource applied) {
     public Answer answer(Input request) {
         if (request instanceof Input.Ask ask) {
-            return rules.run(ask, applied);
+            Answer outcome = rules.run(ask, applied);
+            return outcome.problem() == null
+                    ? ResponseEncoder.ofResults(schemas, ask, ask.query()).answer(outcome.value())
+                    : outcome;
         }
         if (request instanceof Input.Find find) {
             RowValueFormats.State state = applied.get(RowKeys.state(find.key()), RowValueFormats.STATE);
-            return state == null ? Answer.EMPTY : states.answer(state.value(), find.shape());
+            return state == null
+                    ? Answer.EMPTY
+                    : ResponseEncoder.ofStates(schemas, find).answer(state.value());
         }
         if (request instanceof Input.ListStates list) {
-            Listing found = applied.list(
+            ResponseEncoder states = ResponseEncoder.ofStates(schemas, list);
+            return states.wrap(() -> Listing.CODEC.encode(applied.list(
                     RowKeys.after(RowKeys.state(list.after())),
                     RowKeys.end(RowKeys.all(RowKeys.STATE)),
                     false,
                     list.limit(),
                     Listing.FULL_BYTES,
-                    (row, value) -> RowValueFormats.STATE.decode(value).value());
-            return states.answer(Listing.CODEC.encode(found), list.shape());
+                    (row, value) ->
+                            states.encode(RowValueFormats.STATE.decode(value).value()))));
         }
         return misdirected(request);
     }

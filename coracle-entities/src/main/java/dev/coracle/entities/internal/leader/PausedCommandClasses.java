@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.internal.format.Progress.Suspicion;
+import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.List;
 import java.util.Set;
@@ -19,10 +20,14 @@ final class PausedCommandClasses {
     final Set<String> names;
 
     private final UncommittedBatchState batch;
+    private final SchemaVersion version;
 
-    PausedCommandClasses(UncommittedBatchState batch, Set<String> pausedElsewhere) {
+    PausedCommandClasses(UncommittedBatchState batch, Set<String> pausedElsewhere, SchemaVersion version) {
+        this.version = version;
         this.batch = batch;
         batch.suspicions.removeIf(suspicion -> !suspicion.isPause());
+        batch.suspicions.replaceAll(pause ->
+                new Suspicion(version.currentName(pause.commandClass()), pause.endedLeaders(), pause.timeMillis()));
         names = new TreeSet<>(pausedElsewhere);
         names.addAll(inThisShard());
     }
@@ -38,7 +43,7 @@ final class PausedCommandClasses {
     boolean includes(TimerOrMessageJob job) {
         return !names.isEmpty()
                 && !job.isForced()
-                && (names.contains(EntityAdmin.ALL_CLASSES) || names.contains(job.commandClass()));
+                && (names.contains(EntityAdmin.ALL_CLASSES) || names.contains(version.currentName(job.commandClass())));
     }
 
     void pause(String commandClass, int cause) {

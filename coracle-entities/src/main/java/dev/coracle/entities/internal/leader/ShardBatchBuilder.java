@@ -8,7 +8,7 @@ import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
-import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,7 +40,8 @@ public final class ShardBatchBuilder {
      */
     private static final long PAUSE_MILLIS = 1000;
 
-    private final EntitySchema<?> schema;
+    private final ShardSchemas schemas;
+    private final SchemaRecorder recorder;
     private final String group;
     private final EntityHandlerRunner<?> rules;
     private final RowSource applied;
@@ -52,12 +53,13 @@ public final class ShardBatchBuilder {
     private int turns;
 
     public ShardBatchBuilder(
-            EntitySchema<?> schema,
+            ShardSchemas schemas,
             String group,
             EntityHandlerRunner<?> rules,
             RowSource applied,
             PoisonJobCoordinator neighbours) {
-        this.schema = schema;
+        this.schemas = schemas;
+        recorder = new SchemaRecorder(schemas, group);
         this.group = group;
         this.rules = rules;
         this.applied = applied;
@@ -68,14 +70,14 @@ public final class ShardBatchBuilder {
     public Optional<Input> next(ShardMetadata head, DecidingStateMachine.Turn<Input, Answer> turn) {
         UncommittedBatchState batch =
                 new UncommittedBatchState(applied, head, turn.now().toEpochMilli());
+        if (!recorder.isRecorded(turn)) {
+            recorder.advance(batch, head.hasStoredValues(), turn);
+            return batch.bytes() > 0 ? Optional.of(batch.toBatch()) : Optional.empty();
+        }
         TimerAndMessageQueue queue = new TimerAndMessageQueue(batch);
-        PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group));
+        PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group), schemas.own);
         EntityCallRunner calls = new EntityCallRunner(
-                turn,
-                batch,
-                rules,
-                new EntityAdminHandler(schema, group, batch, queue, rules, paused),
-                schema.keyTime());
+                turn, batch, rules, new EntityAdminHandler(schemas, group, batch, queue, rules, paused), schemas);
         List<BooleanSupplier> sources = new ArrayList<>(List.of(calls::step, batch.chores::step));
         long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
         if (!turn.isHeld()) {

@@ -147,7 +147,7 @@ record TimerAndMessageRunner(
                         new EntityHandlerRunner.Order(
                                 job.key(),
                                 job.command(),
-                                null,
+                                false,
                                 false,
                                 job.refundReason(),
                                 turn::requiredApplicationVersion),

@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.rule;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import dev.coracle.entities.internal.work.OutgoingEventsAndMessages;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
@@ -20,12 +21,19 @@ public final class CommandChangeBuffer {
      */
     private static final int STEP_OVERHEAD_BYTES = 160;
 
+    /**
+     * The number of bytes in schema tags that do not count toward a command's limit, so that a command that fit without
+     * tags still fits. A batch has this much spare capacity.
+     */
+    private static final int MAX_FREE_TAG_BYTES = 384 << 10;
+
     final HandlerExecutionScope scope;
     final UncommittedRowOverlay rows;
     final UncommittedBatchState batch;
     private final OutgoingEventsAndMessages outgoing = new OutgoingEventsAndMessages();
     private final List<Runnable> steps = new ArrayList<>();
     private long otherBytes;
+    private long tagBytes;
 
     public CommandChangeBuffer(UncommittedBatchState batch) {
         this.batch = batch;
@@ -35,6 +43,7 @@ public final class CommandChangeBuffer {
 
     void add(Batch.Write write) {
         rows.add(write);
+        tagBytes += write.value() == null ? 0 : TaggedValue.ID_TAG_BYTES;
         charge(0);
     }
 
@@ -43,12 +52,14 @@ public final class CommandChangeBuffer {
         charge(0);
     }
 
-    void add(Batch.Send message) {
+    void add(Batch.Send message, int messageTagBytes) {
+        tagBytes += messageTagBytes;
         outgoing.add(message);
         charge(0);
     }
 
     void schedule(byte[] row, long timeMillis, byte[] command) {
+        tagBytes += TaggedValue.ID_TAG_BYTES;
         addStep(
                 row,
                 command.length,
@@ -74,7 +85,7 @@ public final class CommandChangeBuffer {
      */
     void charge(long bytes) {
         otherBytes += bytes;
-        long all = rows.bytes() + outgoing.bytes() + otherBytes;
+        long all = rows.bytes() + outgoing.bytes() + otherBytes - Math.min(tagBytes, MAX_FREE_TAG_BYTES);
         if (all > Batch.MAX_COMMAND_BYTES) {
             throw scope.fail(
                     Problem.Kind.TOO_LARGE,

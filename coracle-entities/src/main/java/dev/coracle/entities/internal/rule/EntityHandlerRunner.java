@@ -10,9 +10,11 @@ import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.VersionedCodec;
 import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -33,23 +35,24 @@ public final class EntityHandlerRunner<S> {
     /**
      * An encoded command that is to be run on the entity with the given key.
      *
-     * @param shape a checksum of the schema with which the caller will decode the result; null if the command comes
-     *     from a timer or a message, because its result is then discarded
+     * @param hasCaller false if the command comes from a timer or a message, because its result is then discarded
      */
     public record Order(
             String key,
             byte[] command,
-            @Nullable Integer shape,
+            boolean hasCaller,
             boolean keepsResult,
             @Nullable Problem refundReason,
             IntSupplier requiredVersion) {}
 
     private final EntitySchema<S> schema;
+    private final ShardSchemas schemas;
     private final String group;
     private final String ownShards;
     private long failures;
 
-    public EntityHandlerRunner(EntitySchema<S> schema, String group) {
+    public EntityHandlerRunner(EntitySchema<S> schema, ShardSchemas schemas, String group) {
+        this.schemas = schemas;
         this.schema = schema;
         this.group = group;
         ownShards = group.replaceFirst("/.*", "");
@@ -57,15 +60,15 @@ public final class EntityHandlerRunner<S> {
 
     /**
      * Runs a command, and records its changes in the given buffer. The caller may commit the buffer only if the
-     * response reports no problem.
+     * response reports no problem. The result in the response is tagged with the ID of its schema.
      */
     @SuppressWarnings("unchecked") // The schema ensures that commands use state type S.
     public Answer run(Order order, CommandChangeBuffer draft) {
         return guarded(draft.scope, order.key, () -> {
-            Object request = draft.scope.decode(schema.requests().values(), order.command, order.key);
-            Object result = ((Command<S, ?>) request).run(new EntityWriter<>(schema, ownShards, order, draft));
-            Answer answer = order.shape == null ? Answer.EMPTY : answerOf(request, result, order.shape, draft.scope);
-            draft.charge(order.keepsResult ? answer.value().length : 0);
+            Object request = decode(order.command, order.key, draft.scope);
+            Object result = ((Command<S, ?>) request).run(new EntityWriter<>(schema, schemas, ownShards, order, draft));
+            Answer answer = order.hasCaller ? answerOf(request, result, draft.scope) : Answer.EMPTY;
+            draft.charge(order.keepsResult ? answer.value().length - TaggedValue.ID_TAG_BYTES : 0);
             return answer;
         });
     }
@@ -74,27 +77,12 @@ public final class EntityHandlerRunner<S> {
     public Answer run(Input.Ask ask, RowSource applied) {
         HandlerExecutionScope scope = new HandlerExecutionScope(applied);
         return guarded(scope, ask.key(), () -> {
-            Object request = scope.decode(schema.requests().values(), ask.query(), ask.key());
+            Object request = decode(ask.query(), ask.key(), scope);
             return answerOf(
                     request,
-                    ((Query<S, ?>) request).run(new EntityReader<>(schema, ask.key(), scope, scope)),
-                    ask.shape(),
+                    ((Query<S, ?>) request).run(new EntityReader<>(schema, schemas, ask.key(), scope, scope)),
                     scope);
         });
-    }
-
-    /**
-     * Returns the response to a retried command from its stored result. This works even if the leader cannot decode the
-     * command.
-     */
-    public Answer repeat(Input.Call call, byte[] result) {
-        try {
-            return schema.requests()
-                    .resultOf(schema.requests().values().decode(call.command()))
-                    .answer(result, call.shape());
-        } catch (Throwable unknown) {
-            return new Answer(result, null, null);
-        }
     }
 
     /**
@@ -107,16 +95,21 @@ public final class EntityHandlerRunner<S> {
                         letter.fromShards().isEmpty() ? ownShards : letter.fromShards(), letter.fromType(), refund));
     }
 
-    private Answer answerOf(Object request, @Nullable Object result, int shape, HandlerExecutionScope scope) {
-        EntityValueCodec<?> results = schema.requests().resultOf(request);
-        byte[] bytes = results.encode(result);
+    private Object decode(byte[] request, String key, HandlerExecutionScope scope) {
+        // The shard need not warn, because the caller gets the error, and a timer or message is parked.
+        return scope.decode(() -> schemas.decodeRequest(request), "request", key, description -> {});
+    }
+
+    private Answer answerOf(Object request, @Nullable Object result, HandlerExecutionScope scope) {
+        VersionedCodec results = schemas.own.classOf(request).result();
+        byte[] bytes = results.plain.encode(result);
         if (bytes.length > MAX_READ_BYTES) {
             throw scope.fail(
                     Problem.Kind.TOO_LARGE,
-                    "the " + results.role() + ": " + bytes.length + " bytes, must not exceed " + MAX_READ_BYTES
+                    "the " + results.plain.role() + ": " + bytes.length + " bytes, must not exceed " + MAX_READ_BYTES
                             + ". Nothing is changed; return it in pages");
         }
-        return results.answer(bytes, shape);
+        return new Answer(TaggedValue.byId(results.schema.id, bytes), null, null);
     }
 
     private Answer guarded(HandlerExecutionScope scope, String key, Supplier<Answer> rule) {

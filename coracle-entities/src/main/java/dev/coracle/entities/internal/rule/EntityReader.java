@@ -8,6 +8,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Implements {@link EntityView}. It reads and decodes the entity's state lazily. */
 class EntityReader<S> implements EntityView<S> {
     final EntitySchema<S> schema;
+    final ShardSchemas schemas;
     final HandlerExecutionScope scope;
     private final RowSource rows;
     private final String key;
@@ -22,8 +24,10 @@ class EntityReader<S> implements EntityView<S> {
     private boolean loaded;
     private RowValueFormats.@Nullable State stored;
 
-    EntityReader(EntitySchema<S> schema, String key, HandlerExecutionScope scope, RowSource rows) {
+    EntityReader(
+            EntitySchema<S> schema, ShardSchemas schemas, String key, HandlerExecutionScope scope, RowSource rows) {
         this.schema = schema;
+        this.schemas = schemas;
         this.key = key;
         this.scope = scope;
         this.rows = rows;
@@ -45,7 +49,9 @@ class EntityReader<S> implements EntityView<S> {
 
     @Override
     public final S state() {
-        return scope.decode(schema.states(), existing().value(), key);
+        byte[] value = existing().value();
+        return schema.stateClass()
+                .cast(scope.decode(() -> schemas.decodeState(value), "state", key, schemas::onUndecodable));
     }
 
     @Override
@@ -57,7 +63,13 @@ class EntityReader<S> implements EntityView<S> {
         TableSchema<K, V> listed = schema.listed(table);
         long incarnation = existing().incarnation();
         return new EntityTableRangeView.Place<>(
-                listed, RowKeys.table(key, incarnation, table.name()), key, rows, scope, () -> {
+                listed,
+                schemas,
+                RowKeys.table(key, incarnation, schemas.recorded().storedName(table.name())),
+                key,
+                rows,
+                scope,
+                () -> {
                     if (existing().incarnation() != incarnation) {
                         throw new IllegalStateException(
                                 "the entity was deleted since this table was opened; call table again");

@@ -8,6 +8,7 @@ import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
 import java.util.Arrays;
 import java.util.Objects;
@@ -23,6 +24,7 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
      */
     record Place<K, V>(
             TableSchema<K, V> table,
+            ShardSchemas schemas,
             byte[] prefix,
             String entity,
             RowSource rows,
@@ -41,7 +43,9 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
         @Override
         public void put(K key, V value) {
             writes.accept(new Batch.Write(
-                    rowOf(key), place.table.values().encodeReadable(Objects.requireNonNull(value, "value"))));
+                    rowOf(key),
+                    place.schemas.encode(
+                            place.schemas.rowsOf(place.table.name()), Objects.requireNonNull(value, "value"))));
         }
 
         @Override
@@ -135,7 +139,12 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
                 found.hasMore());
     }
 
+    @SuppressWarnings("unchecked") // The table's codec decodes values of type V.
     private V decode(byte[] value) {
-        return place.scope.decode(place.table.values(), value, place.entity);
+        return (V) place.scope.decode(
+                () -> place.schemas.decodeRow(place.table.name(), value),
+                place.table.values().role(),
+                place.entity,
+                place.schemas::onUndecodable);
     }
 }

@@ -12,8 +12,10 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,8 +30,13 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     private final EntityHandlerRunner.Order order;
     private final CommandChangeBuffer draft;
 
-    EntityWriter(EntitySchema<S> schema, String ownShards, EntityHandlerRunner.Order order, CommandChangeBuffer draft) {
-        super(schema, order.key(), draft.scope, draft.rows);
+    EntityWriter(
+            EntitySchema<S> schema,
+            ShardSchemas schemas,
+            String ownShards,
+            EntityHandlerRunner.Order order,
+            CommandChangeBuffer draft) {
+        super(schema, schemas, order.key(), draft.scope, draft.rows);
         this.ownShards = ownShards;
         this.order = order;
         this.draft = draft;
@@ -46,7 +53,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
 
     @Override
     public void set(S state) {
-        byte[] value = schema.states().encodeReadable(Objects.requireNonNull(state, "state"));
+        byte[] value = schemas.encode(schemas.own.state, Objects.requireNonNull(state, "state"));
         RowValueFormats.State next =
                 new RowValueFormats.State(exists() ? existing().incarnation() : draft.batch.nextId(), value);
         draft.add(new Batch.Write(RowKeys.state(key()), RowValueFormats.STATE.encode(next)));
@@ -90,10 +97,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         // Treat a time in the past as now. Otherwise the next search of the timer index would have to start that far
         // back, and step over all timers deleted since then.
         Instant due = time.isBefore(now()) ? now() : time.isAfter(LATEST) ? LATEST : time;
-        draft.schedule(
-                timerRow(name),
-                due.plusNanos(999_999).toEpochMilli(),
-                schema.requests().encodeReadable(command));
+        draft.schedule(timerRow(name), due.plusNanos(999_999).toEpochMilli(), schemas.encodeTimer(command));
     }
 
     @Override
@@ -115,7 +119,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
 
     @Override
     public <T> void send(EntityType<T> type, String key, Command<T, ?> command, Command<S, ?> refund) {
-        post(type, key, command, schema.requests().encodeReadable(refund));
+        post(type, key, command, schemas.encodeMessage(schema, refund));
     }
 
     private <T> void post(EntityType<T> type, String to, Command<T, ?> command, byte @Nullable [] refund) {
@@ -123,7 +127,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         boolean isOwnType = type.name().equals(schema.name());
         Letter letter = new Letter(
                 to,
-                EntitySchema.of(type).requests().encodeReadable(command),
+                schemas.encodeMessage(EntitySchema.of(type), command),
                 key(),
                 schema.name(),
                 isOwnType ? "" : ownShards,
@@ -136,7 +140,10 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
                     "message and refund: " + message.letter().length + " bytes, must not exceed " + Letter.MAX_BYTES
                             + ". Nothing is changed; send several smaller ones");
         }
-        draft.add(message);
+        draft.add(
+                message,
+                new TaggedValue(letter.command()).tagBytes()
+                        + (refund == null ? 0 : new TaggedValue(refund).tagBytes()));
     }
 
     @Override

@@ -3,9 +3,10 @@ package dev.coracle.entities.internal.rule;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.rows.RowSource;
-import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.io.UncheckedIOException;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,14 +69,23 @@ public final class HandlerExecutionScope implements RowSource {
         return new IllegalStateException(text);
     }
 
-    <T> T decode(EntityValueCodec<T> values, byte[] bytes, String entity) {
+    /**
+     * Decodes a value, and fails the execution if that is impossible.
+     *
+     * @param role the name of the value in the error message
+     * @param onFailure receives a description of the failure
+     */
+    Object decode(Supplier<Object> decoder, String role, String entity, Consumer<String> onFailure) {
         try {
-            return values.decode(bytes);
+            return decoder.get();
         } catch (IllegalArgumentException e) {
+            String subject = "the leader cannot decode the " + role + " for " + EntityStringValidator.quoted(entity);
+            onFailure.accept(subject + ": "
+                    + EntityStringValidator.shortened(
+                            String.valueOf(e.getMessage()), EntityStringValidator.MAX_REASON_CHARS));
             throw fail(
                     Problem.Kind.UNDECODABLE,
-                    "the leader cannot decode the " + values.role() + " for " + EntityStringValidator.quoted(entity)
-                            + ". Nothing is changed; try again when all hosts run a version that can: "
+                    subject + ". Nothing is changed; try again when all hosts run a version that can: "
                             + e.getMessage());
         }
     }

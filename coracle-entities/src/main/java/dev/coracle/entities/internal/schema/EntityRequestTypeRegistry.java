@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Query;
+import dev.coracle.entities.internal.format.TaggedValue;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The command and query classes of an entity type, each with the codec of its result. */
 public final class EntityRequestTypeRegistry {
@@ -75,7 +75,8 @@ public final class EntityRequestTypeRegistry {
      * corrupt. The name is read directly from the start of the encoding, because decoding the request would run the
      * application's constructors.
      */
-    public static String classOf(byte[] request) {
+    public static String classOf(byte[] encoded) {
+        byte[] request = new TaggedValue(encoded).value();
         return request.length > 0 && request[0] > 0 && request[0] <= request.length
                 ? new String(request, 1, request[0] - 1, StandardCharsets.UTF_8)
                 : "";
@@ -109,21 +110,15 @@ public final class EntityRequestTypeRegistry {
         return requests.encodeReadable(request);
     }
 
-    @SuppressWarnings("unchecked") // R is the result type that the request's class declares.
-    public <R extends @Nullable Object> EntityValueCodec<R> resultOf(Object request) {
-        requireListed(request);
-        return (EntityValueCodec<R>) Objects.requireNonNull(
-                results.get(request instanceof Enum<?> constant ? constant.getDeclaringClass() : request.getClass()));
+    /** Returns the codec of each request class's result. */
+    Map<Class<?>, EntityValueCodec<?>> results() {
+        return results;
     }
 
-    private void requireListed(Object request) {
+    void requireListed(Object request) {
         if (!root.isInstance(Objects.requireNonNull(request, "request"))) {
             throw new IllegalArgumentException("request: " + request.getClass().getTypeName()
                     + " is not listed by its entity type; make it a record that implements " + root.getTypeName());
         }
-    }
-
-    Stream<EntityValueCodec<?>> shapes() {
-        return Stream.concat(Stream.of(requests), results.values().stream());
     }
 }

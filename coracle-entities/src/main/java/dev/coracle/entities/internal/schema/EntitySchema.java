@@ -2,35 +2,62 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.internal.conversion.SchemaDeclarations;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/** Implements {@link EntityType}, and holds the codecs of the type's state, requests and tables. */
-public record EntitySchema<S>(
-        String name,
-        Class<S> stateClass,
-        EntityValueCodec<S> states,
-        EntityRequestTypeRegistry requests,
-        List<TableSchema<?, ?>> listedTables,
-        int replicaCount,
-        Duration keyTime)
-        implements EntityType<S> {
+/**
+ * Implements {@link EntityType}, and holds the codecs of the type's state, requests and tables. An instance is modified
+ * only before it is returned.
+ */
+public final class EntitySchema<S> implements EntityType<S> {
+    private final String name;
+    private final Class<S> stateClass;
+    private final EntityValueCodec<S> states;
+    private final EntityRequestTypeRegistry requests;
+
+    private List<TableSchema<?, ?>> listedTables = List.of();
+    private SchemaDeclarations declarations = SchemaDeclarations.NONE;
+    private int replicaCount = 3;
+    private Duration keyTime = Duration.ofDays(1);
+
+    /** Derived on first use, because a type is usually copied several times while it is being defined. */
+    private volatile @Nullable SchemaVersion version;
+
+    private EntitySchema(
+            String name, Class<S> stateClass, EntityValueCodec<S> states, EntityRequestTypeRegistry requests) {
+        this.name = name;
+        this.stateClass = stateClass;
+        this.states = states;
+        this.requests = requests;
+    }
+
     public static <S> EntitySchema<S> of(String name, Class<S> state, Class<?> requests) {
         return new EntitySchema<>(
                 EntityStringValidator.name("name", name),
                 state,
                 new EntityValueCodec<>("state", state),
-                new EntityRequestTypeRegistry(requests, state),
-                List.of(),
-                3,
-                Duration.ofDays(1));
+                new EntityRequestTypeRegistry(requests, state));
     }
 
     public static <S> EntitySchema<S> of(EntityType<S> type) {
         return (EntitySchema<S>) Objects.requireNonNull(type, "type");
+    }
+
+    private EntitySchema<S> with(Consumer<EntitySchema<S>> change) {
+        EntitySchema<S> copy = new EntitySchema<>(name, stateClass, states, requests);
+        copy.listedTables = listedTables;
+        copy.declarations = declarations;
+        copy.replicaCount = replicaCount;
+        copy.keyTime = keyTime;
+        change.accept(copy);
+        return copy;
     }
 
     @Override
@@ -44,12 +71,12 @@ public record EntitySchema<S>(
             }
             all.add((TableSchema<?, ?>) table);
         }
-        return new EntitySchema<>(name, stateClass, states, requests, List.copyOf(all), replicaCount, keyTime);
+        return with(copy -> copy.listedTables = List.copyOf(all));
     }
 
     @Override
     public EntityType<S> replicas(int count) {
-        return new EntitySchema<>(name, stateClass, states, requests, listedTables, count, keyTime);
+        return with(copy -> copy.replicaCount = count);
     }
 
     @Override
@@ -57,12 +84,56 @@ public record EntitySchema<S>(
         if (time.compareTo(Duration.ofSeconds(1)) < 0 || time.compareTo(Duration.ofDays(365)) > 0) {
             throw new IllegalArgumentException("keepKeys: " + time + " must be from a second to 365 days");
         }
-        return new EntitySchema<>(name, stateClass, states, requests, listedTables, replicaCount, time);
+        return with(copy -> copy.keyTime = time);
+    }
+
+    /** Returns a copy of this type with a further declaration about a former schema. */
+    public EntityType<S> declare(UnaryOperator<SchemaDeclarations> declaration) {
+        return with(copy -> copy.declarations = declaration.apply(declarations));
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    @Override
+    public Class<S> stateClass() {
+        return stateClass;
+    }
+
+    public EntityValueCodec<S> states() {
+        return states;
+    }
+
+    public EntityRequestTypeRegistry requests() {
+        return requests;
+    }
+
+    public List<TableSchema<?, ?>> listedTables() {
+        return listedTables;
+    }
+
+    public int replicaCount() {
+        return replicaCount;
+    }
+
+    public Duration keyTime() {
+        return keyTime;
+    }
+
+    public SchemaVersion version() {
+        SchemaVersion known = version;
+        if (known == null) {
+            known = new SchemaVersion(this, declarations);
+            version = known;
+        }
+        return known;
     }
 
     /**
-     * Returns a table's schema. Throws an exception if this entity type does not declare the table, because only
-     * declared tables are checked for compatibility at startup.
+     * Returns a table's schema. Throws an exception if this entity type does not declare the table, because a shard
+     * records only the schemas of declared tables.
      */
     public <K, V> TableSchema<K, V> listed(Table<K, V> table) {
         if (table instanceof TableSchema<K, V> known && listedTables.contains(known)) {
@@ -70,17 +141,6 @@ public record EntitySchema<S>(
         }
         throw new IllegalArgumentException("table: \"" + table.name() + "\" is not listed by the type \"" + name
                 + "\"; add it with EntityType.tables");
-    }
-
-    /**
-     * Returns the codecs for this entity type's requests, state and tables. Their encoded data may be read by later
-     * versions of the application, so their schemas must stay compatible.
-     */
-    public List<EntityValueCodec<?>> shapes() {
-        List<EntityValueCodec<?>> all = new ArrayList<>(requests.shapes().toList());
-        all.add(states);
-        listedTables.forEach(table -> table.shapes().forEach(all::add));
-        return all;
     }
 
     @Override

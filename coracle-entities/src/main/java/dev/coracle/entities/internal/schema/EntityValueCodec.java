@@ -9,8 +9,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The codec of an entity state, a table row, a request or a result. A caller sends the checksum of its own schema to
- * the leader. If the leader's schema has a different checksum, the leader includes its schema in the response.
+ * The codec of an entity state, a table row, a request or a result, in the schema of the running version. A
+ * {@link VersionedCodec} adds the schemas of other versions.
  */
 @SuppressWarnings({"unchecked", "NullAway"}) // The wrapped codec has type T, and may decode null.
 public final class EntityValueCodec<T extends @Nullable Object> {
@@ -33,12 +33,12 @@ public final class EntityValueCodec<T extends @Nullable Object> {
         checksum = Arrays.hashCode(shape);
     }
 
-    /** Returns the name that identifies this codec in error messages and in the stored schemas. */
+    /** Returns the name that identifies this codec in error messages. */
     public String role() {
         return role;
     }
 
-    public Codec<?> codec() {
+    public Codec.Shaped<?> codec() {
         return codec;
     }
 
@@ -81,6 +81,7 @@ public final class EntityValueCodec<T extends @Nullable Object> {
         return (T) codec.decode(bytes);
     }
 
+    /** Returns a response with the given value, which includes the schema if the caller has another one. */
     public Answer answer(byte[] value, int callersChecksum) {
         return new Answer(value, null, callersChecksum == checksum ? null : shape);
     }

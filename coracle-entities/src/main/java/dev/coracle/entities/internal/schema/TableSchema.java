@@ -3,7 +3,6 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.RowKeys;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Table}, and encodes its keys and values. */
@@ -33,8 +32,8 @@ public final class TableSchema<K, V> implements Table<K, V> {
         return values;
     }
 
-    Stream<EntityValueCodec<?>> shapes() {
-        return Stream.of(values, new EntityValueCodec<K>("key of " + name, keyClass));
+    EntityValueCodec<K> keys() {
+        return new EntityValueCodec<>("key of " + name, keyClass);
     }
 
     public byte[] rowOf(byte[] prefix, K key) {

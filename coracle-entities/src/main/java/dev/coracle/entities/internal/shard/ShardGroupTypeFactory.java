@@ -9,7 +9,6 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
@@ -31,13 +30,7 @@ public final class ShardGroupTypeFactory {
     /** Returns a group type that uses the given state machines, such as {@link InMemoryShard}s in a simulation. */
     public static GroupType<Input, Answer, ShardStateMachine> of(
             EntityType<?> type, Function<String, ShardStateMachine> machines) {
-        EntitySchema<?> schema = EntitySchema.of(type);
-        GroupType<Input, Answer, ShardStateMachine> groups =
-                named(type.name(), machines).replicas(schema.replicaCount());
-        for (EntityValueCodec<?> values : schema.shapes()) {
-            groups = groups.namedCodec(values.role(), values.codec());
-        }
-        return groups;
+        return named(type.name(), machines).replicas(EntitySchema.of(type).replicaCount());
     }
 
     /** Returns a group type for clients only. It needs neither the application's classes nor RocksDB. */

@@ -18,8 +18,10 @@ import dev.coracle.entities.internal.leader.ShardBatchBuilder;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.raft.Check;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +36,9 @@ public final class ShardState {
     /** A pass-through codec, since the events and messages in a batch are already encoded. */
     private static final Codec<byte[]> ENCODED = Codec.of(bytes -> bytes, byte[]::clone);
 
+    private static final byte[] SCHEMA_HISTORY = RowKeys.schemaHistory();
+
+    public final ShardSchemas schemas;
     final ShardBatchBuilder batcher;
     final EntityQueryHandler queries;
     private final RowStore rows;
@@ -45,9 +50,10 @@ public final class ShardState {
     ShardState(EntitySchema<?> schema, String group, RowStore rows, PoisonJobCoordinator neighbours) {
         this.rows = rows;
         tellNeighbours = progress -> neighbours.note(group, progress);
-        EntityHandlerRunner<?> rules = new EntityHandlerRunner<>(schema, group);
-        batcher = new ShardBatchBuilder(schema, group, rules, rows, neighbours);
-        queries = new EntityQueryHandler(schema.states(), rules, rows);
+        schemas = new ShardSchemas(schema);
+        EntityHandlerRunner<?> rules = new EntityHandlerRunner<>(schema, schemas, group);
+        batcher = new ShardBatchBuilder(schemas, group, rules, rows, neighbours);
+        queries = new EntityQueryHandler(schemas, rules, rows);
     }
 
     public ShardMetadata head() {
@@ -60,6 +66,7 @@ public final class ShardState {
      */
     void load() {
         head = Objects.requireNonNullElse(rows.get(RowKeys.head(), ShardMetadata.CODEC), ShardMetadata.NONE);
+        schemas.load(rows);
         tellNeighbours.accept(head.progress());
     }
 
@@ -102,6 +109,11 @@ public final class ShardState {
                 batch.writes(),
                 new ShardMetadata(
                         index, head.receivedIndex(), head.receivedBytes(), batch.progress(), head.received()));
+        for (Batch.Write write : batch.writes()) {
+            if (Arrays.equals(write.key(), SCHEMA_HISTORY)) {
+                schemas.load(rows);
+            }
+        }
         tellNeighbours.accept(batch.progress());
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {

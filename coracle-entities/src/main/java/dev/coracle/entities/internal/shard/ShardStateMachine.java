@@ -5,6 +5,7 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Returned;
+import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.Answer;
@@ -14,9 +15,11 @@ import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Progress;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The state machine of an entity shard, independent of where its rows are stored. */
-public interface ShardStateMachine extends DecidingStateMachine<Input, Answer>, QueryableStateMachine<Input, Answer> {
+public interface ShardStateMachine
+        extends DecidingStateMachine<Input, Answer>, QueryableStateMachine<Input, Answer>, SchemaRecordingStateMachine {
     ShardState state();
 
     @Override
@@ -49,6 +52,32 @@ public interface ShardStateMachine extends DecidingStateMachine<Input, Answer>, 
     }
 
     @Override
+    default int schemaChecksum() {
+        return Long.hashCode(state().schemas.own.id);
+    }
+
+    @Override
+    default void setSchemaStore(SchemaRecordingStateMachine.SchemaStore store) {
+        state().schemas.guard.setStore(store);
+    }
+
+    @Override
+    default String startProblem(int requiredLevel) {
+        return state().schemas.guard.startProblem(requiredLevel);
+    }
+
+    @Override
+    default String schemaProblem(int requiredLevel) {
+        return state().schemas.guard.leadershipProblem(state().schemas.recorded(), requiredLevel);
+    }
+
+    @Override
+    default boolean servesQueries() {
+        return !state().head().hasStoredValues()
+                || state().schemas.recorded().history.versions().contains(state().schemas.own.id);
+    }
+
+    @Override
     default long receivedBytes() {
         return state().head().inboxBytes();
     }
@@ -60,14 +89,14 @@ public interface ShardStateMachine extends DecidingStateMachine<Input, Answer>, 
 
     @Override
     default List<String> warnings() {
-        return state().head().progress().suspicions().stream()
+        Stream<String> pauses = state().head().progress().suspicions().stream()
                 .filter(Progress.Suspicion::isPause)
                 .map(pause -> "the timers and messages of "
                         + (pause.commandClass().equals(EntityAdmin.ALL_CLASSES) ? "all classes" : pause.commandClass())
                         + (pause.isAutomaticPause()
                                 ? " are paused, because one of them crashed or hung two leaders. Deploy a fix, and"
                                 : " were paused by an operator. To continue,")
-                        + " run `coracle entities resume`")
-                .toList();
+                        + " run `coracle entities resume`");
+        return Stream.concat(pauses, state().schemas.warnings().stream()).toList();
     }
 }

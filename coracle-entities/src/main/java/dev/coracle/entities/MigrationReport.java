@@ -1,0 +1,35 @@
+package dev.coracle.entities;
+
+import java.util.List;
+
+/**
+ * The progress or outcome of {@link EntityAdmin#migrate}, summed over all shards of an entity type.
+ *
+ * @param shards the number of shards
+ * @param finishedShards the number of shards that have been migrated
+ * @param scanned the number of stored values that have been examined
+ * @param rewritten the number of values that have been converted, or deleted because their table is dropped
+ * @param failed the number of values that could not be converted, and are unchanged
+ * @param failures descriptions of some of the values that could not be converted
+ * @param neededDeclarations the fields and classes whose declarations must stay, because stored results, waiting
+ *     messages or unconverted values still have an older schema
+ */
+public record MigrationReport(
+        int shards,
+        int finishedShards,
+        long scanned,
+        long rewritten,
+        long failed,
+        List<String> failures,
+        List<String> neededDeclarations) {
+    /** Creates a report with unmodifiable copies of the lists. */
+    public MigrationReport {
+        failures = List.copyOf(failures);
+        neededDeclarations = List.copyOf(neededDeclarations);
+    }
+
+    /** Returns true if all shards have finished, and no stored value needs a declaration of the entity type any more. */
+    public boolean declarationsCanBeDeleted() {
+        return finishedShards == shards && failed == 0 && neededDeclarations.isEmpty();
+    }
+}

@@ -1,0 +1,86 @@
+package dev.coracle.entities.internal.conversion;
+
+import dev.coracle.Codec;
+import dev.coracle.entities.internal.format.TaggedValue;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The schema of an encoded value: the value's type, together with the declarations of its writer. Immutable. */
+public final class ValueSchema {
+    private static final int MAX_CACHED = 4096;
+
+    /** The schemas that were decoded recently, by ID. Shards share these instances, and calls need not decode them. */
+    private static final Map<Long, ValueSchema> CACHE = new ConcurrentHashMap<>();
+
+    /** The first eight bytes of the SHA-256 hash of {@link #bytes}. */
+    public final long id;
+
+    public final byte[] bytes;
+    public final ValueType type;
+
+    /** The schema without declarations, in the format that earlier releases read. */
+    public final byte[] shape;
+
+    /** Converts between encoded values and their generic representation. */
+    public final Codec<@Nullable Object> values;
+
+    private ValueSchema(byte[] bytes, ValueType type) {
+        this.bytes = bytes;
+        this.type = type;
+        id = hash(bytes);
+        shape = ValueTypeFormat.encodeShape(type);
+        values = Codec.ofShape(shape);
+    }
+
+    public static ValueSchema of(ValueType type) {
+        return new ValueSchema(ValueTypeFormat.encode(type), type);
+    }
+
+    /**
+     * Decodes a schema.
+     *
+     * @throws IllegalArgumentException if the bytes are corrupt
+     */
+    public static ValueSchema decode(byte[] bytes) {
+        return new ValueSchema(bytes, ValueTypeFormat.decode(bytes));
+    }
+
+    /** Returns the schema that has the given ID, and decodes the schema only if it is not cached. */
+    public static ValueSchema withId(long id, Supplier<byte[]> bytes) {
+        ValueSchema schema = CACHE.get(id);
+        if (schema == null) {
+            schema = decode(bytes.get());
+            if (CACHE.size() >= MAX_CACHED) {
+                CACHE.clear();
+            }
+            CACHE.put(schema.id, schema);
+        }
+        return schema;
+    }
+
+    /** Returns the schema of a value that has an inline tag. */
+    public static ValueSchema of(TaggedValue inline) {
+        return withId(inline.schemaId(), inline::schema);
+    }
+
+    /** Returns an encoded value of this schema with a tag that contains the whole schema. */
+    public byte[] inline(byte[] value) {
+        return TaggedValue.inline(id, bytes, value);
+    }
+
+    /** Returns a 64-bit hash that is never 0. */
+    public static long hash(byte[] bytes) {
+        try {
+            long hash = ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes))
+                    .getLong();
+            return hash == 0 ? 1 : hash;
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+package dev.coracle.entities.internal.format;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/**
+ * An encoded state, row, command or result, optionally preceded by a tag that identifies the value's schema.
+ *
+ * <p>A tag is the byte 0, the tag's kind, and the schema's ID in eight bytes. An inline tag continues with the length of
+ * the schema in four bytes, and the schema itself. An untagged value begins with 0 only if it is {@code null}, and then
+ * has no further bytes. Releases before level 9 therefore reject a tagged value, and never misread it.
+ */
+public record TaggedValue(byte[] bytes) {
+    /** The format level from which stored values and messages have tags. */
+    public static final int LEVEL = 9;
+
+    /** The size of a tag that has only the ID. */
+    public static final int ID_TAG_BYTES = 2 + Long.BYTES;
+
+    private static final byte BY_ID = 1;
+    private static final byte INLINE = 2;
+    private static final int SCHEMA_START = ID_TAG_BYTES + Integer.BYTES;
+
+    /** Tags a value that stays in a shard that has recorded the schema. */
+    public static byte[] byId(long schemaId, byte[] value) {
+        return ByteBuffer.allocate(ID_TAG_BYTES + value.length)
+                .putShort(BY_ID)
+                .putLong(schemaId)
+                .put(value)
+                .array();
+    }
+
+    /** Tags a value whose reader may not know the schema. */
+    public static byte[] inline(long schemaId, byte[] schema, byte[] value) {
+        return ByteBuffer.allocate(SCHEMA_START + schema.length + value.length)
+                .putShort(INLINE)
+                .putLong(schemaId)
+                .putInt(schema.length)
+                .put(schema)
+                .put(value)
+                .array();
+    }
+
+    /** Returns true if the value has a well-formed tag. Decoding rejects a value whose tag is malformed. */
+    public boolean isTagged() {
+        return tagBytes() > 0;
+    }
+
+    public boolean isInline() {
+        return tagBytes() > ID_TAG_BYTES;
+    }
+
+    /** Returns the ID of the value's schema, or 0 if the value has no tag. */
+    public long schemaId() {
+        return isTagged() ? ByteBuffer.wrap(bytes).getLong(2) : 0;
+    }
+
+    /** Returns the encoded schema of a value that has an inline tag. */
+    public byte[] schema() {
+        return Arrays.copyOfRange(bytes, SCHEMA_START, tagBytes());
+    }
+
+    /** Returns the value without its tag. */
+    public byte[] value() {
+        int start = tagBytes();
+        return start == 0 ? bytes : Arrays.copyOfRange(bytes, start, bytes.length);
+    }
+
+    /** Returns the size of the tag, or 0 if the value has no tag. */
+    public int tagBytes() {
+        if (bytes.length <= ID_TAG_BYTES || bytes[0] != 0) {
+            return 0;
+        }
+        if (bytes[1] != INLINE || bytes.length <= SCHEMA_START) {
+            return bytes[1] == BY_ID ? ID_TAG_BYTES : 0;
+        }
+        int length = ByteBuffer.wrap(bytes).getInt(ID_TAG_BYTES);
+        return length > 0 && length < bytes.length - SCHEMA_START ? SCHEMA_START + length : 0;
+    }
+}

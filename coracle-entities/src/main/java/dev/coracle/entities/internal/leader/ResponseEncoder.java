@@ -1,0 +1,83 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.internal.conversion.ValueConversion;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
+import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes states or results so that one caller cannot misread them.
+ *
+ * <p>A value whose schema differs from the caller's gets an inline tag, and the caller converts the value. A caller of a
+ * release before level 9 decodes by position, so the leader converts the value to the schema of untagged values.
+ *
+ * @param current the leader's schema for the values, or null if the leader does not have the request's class
+ */
+record ResponseEncoder(
+        ShardSchemas schemas,
+        Input.Versioned caller,
+        String role,
+        @Nullable ValueSchema current) {
+    static ResponseEncoder ofStates(ShardSchemas schemas, Input.Versioned caller) {
+        return new ResponseEncoder(schemas, caller, SchemaHistory.STATE, schemas.own.state.schema);
+    }
+
+    /** Returns the encoder for the result of a request that has run, or that was recognized as a retry. */
+    static ResponseEncoder ofResults(ShardSchemas schemas, Input.Versioned caller, byte[] request) {
+        String name = EntityRequestTypeRegistry.classOf(request);
+        String untaggedName = caller.schema() == 0 ? name : schemas.untaggedNameOf(request);
+        SchemaVersion.RequestClass own = schemas.own.classNamed(name);
+        return new ResponseEncoder(
+                schemas, caller, SchemaHistory.RESULT + untaggedName, own == null ? null : own.result().schema);
+    }
+
+    /** Returns the response that contains one stored value. */
+    Answer answer(byte[] stored) {
+        return wrap(() -> encode(stored));
+    }
+
+    /** Returns the response that contains the given bytes, which consist of {@linkplain #encode encoded} values. */
+    Answer wrap(Supplier<byte[]> bytes) {
+        try {
+            ValueSchema untagged = caller.schema() == 0 ? untagged() : null;
+            boolean needsShape = untagged != null && Arrays.hashCode(untagged.shape) != caller.shape();
+            return new Answer(bytes.get(), null, needsShape ? Objects.requireNonNull(untagged).shape : null);
+        } catch (IllegalArgumentException e) {
+            return Answer.of(Problem.of(
+                    Problem.Kind.UNDECODABLE,
+                    "the " + role + " cannot be converted for this caller; upgrade the caller: " + e.getMessage()));
+        }
+    }
+
+    byte[] encode(byte[] stored) {
+        TaggedValue value = new TaggedValue(stored);
+        ValueSchema untagged = untagged();
+        if (!value.isTagged() && (caller.schema() == 0 || untagged == null)) {
+            return stored;
+        }
+        ValueSchema writer = schemas.writerOf(value, role, current == null ? schemas.own.state.schema : current);
+        if (caller.schema() != 0) {
+            return writer.id == caller.schema() ? value.value() : writer.inline(value.value());
+        }
+        return untagged == null || untagged.id == writer.id
+                ? value.value()
+                : new ValueConversion(writer.type, untagged.type, ValueConversion.Mode.LENIENT, List.of())
+                        .convert(value.value(), writer, untagged);
+    }
+
+    private @Nullable ValueSchema untagged() {
+        ValueSchema recorded = schemas.recorded().untagged(role);
+        return recorded == null ? current : recorded;
+    }
+}

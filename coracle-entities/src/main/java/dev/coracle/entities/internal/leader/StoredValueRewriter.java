@@ -1,0 +1,249 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine.Turn;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.MigrationProgress;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.SchemaHistory.Entry;
+import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.schema.RecordedSchemas;
+import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.VersionedCodec;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs one step of a migration, which rewrites a shard's states, table rows and timers in the current schemas. The
+ * last step retires the schemas that no value has any more.
+ *
+ * <p>Stored results and waiting messages are not rewritten, because they disappear by themselves. Their schemas stay
+ * live until a later migration finds none.
+ */
+final class StoredValueRewriter {
+    /** The kinds of rows that contain the application's values, in the order of their keys. */
+    private static final byte[] KINDS = {
+        RowKeys.INBOX, RowKeys.KEPT, RowKeys.PARKED, RowKeys.OWNED, RowKeys.STATE, RowKeys.WAITING
+    };
+
+    private static final int ROWS_PER_SCAN = 256;
+    private static final int MAX_LISTED_FAILURES = 5;
+
+    private final ShardSchemas schemas;
+    private final RecordedSchemas recorded;
+    private final UncommittedBatchState batch;
+
+    private final List<String> failures;
+
+    /** The {@linkplain #usageKey usage keys} of the schemas that values still have. */
+    private final Set<String> inUse;
+
+    private byte[] cursor;
+    private long scanned;
+    private long rewritten;
+    private long failed;
+
+    StoredValueRewriter(ShardSchemas schemas, UncommittedBatchState batch) {
+        this.schemas = schemas;
+        this.batch = batch;
+        recorded = schemas.recorded();
+        MigrationProgress before = Objects.requireNonNullElse(
+                batch.rows.get(RowKeys.migration(), MigrationProgress.CODEC),
+                new MigrationProgress(RowKeys.all(KINDS[0]), 0, 0, 0, List.of(), List.of()));
+        cursor = before.cursor();
+        scanned = before.scanned();
+        rewritten = before.rewritten();
+        failed = before.failed();
+        failures = new ArrayList<>(before.failures());
+        inUse = new TreeSet<>(before.remaining());
+    }
+
+    /** Rewrites rows until the batch is full or its time is up, and returns the shard's progress. */
+    MigrationProgress step(Turn<?, ?> turn) {
+        for (byte kind : KINDS) {
+            if (cursor[0] < kind) {
+                cursor = RowKeys.all(kind);
+            }
+            while (cursor[0] == kind) {
+                byte[] end = RowKeys.end(RowKeys.all(kind));
+                Listing found = batch.rows.list(cursor, end, false, ROWS_PER_SCAN, Batch.FULL_BYTES, (key, row) -> row);
+                for (Listing.Item item : found.items()) {
+                    visit(item.row(), item.value());
+                    cursor = RowKeys.after(item.row());
+                    scanned++;
+                    if (batch.bytes() >= Batch.FULL_BYTES || turn.isOver()) {
+                        MigrationProgress progress = progress(cursor, List.copyOf(inUse));
+                        batch.rows.put(RowKeys.migration(), MigrationProgress.CODEC.encode(progress));
+                        return progress;
+                    }
+                }
+                cursor = found.hasMore() ? cursor : end;
+            }
+        }
+        return finish();
+    }
+
+    private MigrationProgress progress(byte[] next, List<String> remaining) {
+        return new MigrationProgress(next, scanned, rewritten, failed, failures, remaining);
+    }
+
+    private void visit(byte[] row, byte[] value) {
+        switch (row[0]) {
+            case RowKeys.STATE -> {
+                RowValueFormats.State state = RowValueFormats.STATE.decode(value);
+                rewrite(
+                        row,
+                        state.value(),
+                        SchemaHistory.STATE,
+                        schemas.own.state.schema,
+                        () -> schemas.encode(schemas.own.state, schemas.decodeState(state.value())),
+                        next -> RowValueFormats.STATE.encode(new RowValueFormats.State(state.incarnation(), next)));
+            }
+            case RowKeys.OWNED -> visitOwned(row, value);
+            case RowKeys.KEPT -> {
+                RowValueFormats.Kept kept = RowValueFormats.KEPT.decode(value);
+                if (kept.refusal() == null) {
+                    inUse.add(usageKey(new TaggedValue(kept.result()).schemaId(), SchemaHistory.RESULT));
+                }
+            }
+            case RowKeys.PARKED ->
+                noteMessage(RowValueFormats.PARKED.decode(value).letter());
+            default -> noteMessage(RowValueFormats.LETTER.decode(value));
+        }
+    }
+
+    private void visitOwned(byte[] row, byte[] value) {
+        if (RowKeys.isTimer(row)) {
+            RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(value);
+            String role = ShardSchemas.roleOfRequest(timer.command());
+            SchemaVersion.RequestClass command = schemas.own.classNamed(role.substring(SchemaHistory.REQUEST.length()));
+            rewrite(
+                    row,
+                    timer.command(),
+                    role,
+                    command == null ? null : command.schema(),
+                    () -> schemas.encodeTimer(schemas.decodeRequest(timer.command())),
+                    next -> RowValueFormats.TIMER.encode(
+                            new RowValueFormats.Timer(timer.timeMillis(), timer.id(), next)));
+            return;
+        }
+        String stored = RowKeys.tableOf(row);
+        String table = recorded.tableStoredAs(stored);
+        if (table != null) {
+            VersionedCodec rows = schemas.rowsOf(table);
+            rewrite(
+                    row,
+                    value,
+                    SchemaHistory.ROW + stored,
+                    rows.schema,
+                    () -> schemas.encode(rows, schemas.decodeRow(table, value)),
+                    next -> next);
+        } else if (recorded.dropsTable(stored)) {
+            batch.rows.delete(row);
+            rewritten++;
+        } else {
+            onFailure(row, value, SchemaHistory.ROW + stored, "this version does not have the table");
+        }
+    }
+
+    /**
+     * Rewrites a row unless its value already has the current schema.
+     *
+     * @param conversion returns the value in the current schema. It runs the application's code, and may throw anything
+     * @param toRow wraps the converted value in the row's format
+     */
+    private void rewrite(
+            byte[] row,
+            byte[] value,
+            String role,
+            @Nullable ValueSchema current,
+            Supplier<byte[]> conversion,
+            UnaryOperator<byte[]> toRow) {
+        if (current != null && new TaggedValue(value).schemaId() == current.id) {
+            return;
+        }
+        byte[] converted;
+        try {
+            converted = conversion.get();
+        } catch (Throwable e) {
+            onFailure(row, value, role, EntityStringValidator.describe(e));
+            return;
+        }
+        if (converted.length > Batch.MAX_COMMAND_BYTES + TaggedValue.ID_TAG_BYTES) {
+            onFailure(row, value, role, "the converted value has " + converted.length + " bytes, which is too large");
+        } else {
+            batch.rows.put(row, toRow.apply(converted));
+            rewritten++;
+        }
+    }
+
+    private void onFailure(byte[] row, byte[] value, String role, String reason) {
+        inUse.add(usageKey(new TaggedValue(value).schemaId(), role));
+        if (failed++ < MAX_LISTED_FAILURES) {
+            String entity = row[0] == RowKeys.STATE ? RowKeys.textAt(row, 1) : RowKeys.entityOf(row);
+            failures.add("the " + role + " of " + EntityStringValidator.quoted(entity) + ": "
+                    + EntityStringValidator.shortened(reason, EntityStringValidator.MAX_REASON_CHARS));
+        }
+    }
+
+    private void noteMessage(@Nullable Letter message) {
+        if (message != null) {
+            noteCommand(message.command());
+        }
+        if (message != null && message.refund() != null && message.fromType().equals(schemas.own.typeName)) {
+            noteCommand(message.refund());
+        }
+    }
+
+    private void noteCommand(byte[] command) {
+        String key = usageKey(new TaggedValue(command).schemaId(), ShardSchemas.roleOfRequest(command));
+        // Ignore the schemas of senders that the shard has not recorded, so that the set stays small.
+        if (!inUse.contains(key)
+                && recorded.history.entries().stream().anyMatch(entry -> key.equals(usageKey(entry)))) {
+            inUse.add(key);
+        }
+    }
+
+    /** Returns the key of a schema in {@link #inUse}. An untagged result does not tell which command it belongs to. */
+    private static String usageKey(long schemaId, String role) {
+        return role.startsWith(SchemaHistory.RESULT) ? SchemaHistory.RESULT + schemaId : role + " " + schemaId;
+    }
+
+    private static String usageKey(Entry entry) {
+        return usageKey(entry.isUntagged() ? 0 : entry.schemaId(), entry.role());
+    }
+
+    private MigrationProgress finish() {
+        schemas.own.roles(recorded::storedName).forEach(role -> inUse.add(usageKey(role.schema().id, role.name())));
+        SchemaHistory before = recorded.history;
+        List<Entry> entries = before.entries().stream()
+                .map(entry -> inUse.contains(usageKey(entry)) ? entry : entry.retired())
+                .toList();
+        List<Long> others =
+                before.versions().stream().filter(id -> id != schemas.own.id).toList();
+        batch.rows.put(
+                RowKeys.schemaHistory(),
+                SchemaHistory.CODEC.encode(new SchemaHistory(
+                        before.current(), true, entries, before.versions(), others, before.tables())));
+        batch.rows.delete(RowKeys.migration());
+        return progress(
+                new byte[0],
+                entries.stream()
+                        .flatMap(entry -> entry.declarations().stream().map(name -> name + " in the " + entry.role()))
+                        .distinct()
+                        .toList());
+    }
+}

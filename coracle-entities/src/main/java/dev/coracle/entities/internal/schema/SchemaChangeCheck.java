@@ -1,0 +1,98 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.entities.internal.conversion.ValueConversion;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.SchemaHistory.Entry;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Compares the running version of an entity type with the schemas that stored values may have. */
+record SchemaChangeCheck(RecordedSchemas recorded) {
+    /** Returns a description of each undeclared change, together with the declaration that is missing. */
+    List<String> undeclaredChanges() {
+        return recorded.history.entries().stream()
+                .flatMap(entry -> problemsOf(entry).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns a warning for each field that is assumed to be renamed in place. */
+    List<String> assumedRenames() {
+        return recorded.history.entries().stream()
+                .filter(Entry::isLive)
+                .map(recorded::conversionOf)
+                .filter(Objects::nonNull)
+                .flatMap(conversion -> conversion.assumedRenames.values().stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the roles whose values a release before level 9 would misread if the running version wrote them. */
+    List<String> changesThatNeedTags() {
+        List<String> roles = new ArrayList<>();
+        for (Entry entry : recorded.history.entries()) {
+            ValueSchema schema = recorded.schemaOf(entry);
+            if (entry.isUntagged() && !recorded.isPositional(entry.role(), schema)) {
+                roles.add("the " + entry.role());
+            }
+        }
+        recorded.own.tables.keySet().stream()
+                .filter(table -> !recorded.storedName(table).equals(table))
+                .forEach(table -> roles.add("the name of the table " + table));
+        return roles;
+    }
+
+    /** Returns the history without the schemas that the running version cannot read, whose loss an operator accepts. */
+    RecordedSchemas withoutUnreadableSchemas() {
+        return recorded.withEntries(recorded.history.entries().stream()
+                .map(entry -> problemsOf(entry).isEmpty() ? entry : entry.retired())
+                .toList());
+    }
+
+    private List<String> problemsOf(Entry entry) {
+        String table = RecordedSchemas.tableOf(entry.role());
+        if (!entry.isLive() || (table != null && recorded.dropsTable(table))) {
+            return List.of();
+        }
+        List<String> problems = new ArrayList<>();
+        ValueConversion conversion = recorded.conversionOf(entry);
+        if (conversion == null) {
+            if (table != null) {
+                problems.add(removedTable(table));
+            }
+        } else if (entry.role().startsWith(SchemaHistory.KEY) && !conversion.problems.isEmpty()) {
+            problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
+        } else {
+            problems.addAll(conversion.problems);
+            // A field that takes the place of one that was rolled back is unrelated to it.
+            entry.unknownFields().stream()
+                    .map(conversion.assumedRenames::get)
+                    .filter(Objects::nonNull)
+                    .forEach(problems::add);
+        }
+        Set<String> used = recorded.declarationsFor(entry);
+        for (String needed : entry.declarations()) {
+            // The migration of a whole record replaces the declarations for its fields.
+            if (!used.contains(needed) && !used.contains(needed.replaceFirst("\\..*", ""))) {
+                problems.add("The declaration for " + needed + " was deleted, but stored values may still need it."
+                        + " Restore it, and run `coracle entities migrate` before you delete it");
+            }
+        }
+        return problems;
+    }
+
+    private String removedTable(String stored) {
+        String name = recorded.history.tables().entrySet().stream()
+                .filter(table -> table.getValue().equals(stored))
+                .map(Map.Entry::getKey)
+                .max(Comparator.comparing(each -> !each.equals(stored)))
+                .orElse(stored);
+        return "The table " + name + " was removed. To drop its data, add .droppedTable(\"" + name
+                + "\"). If the table was renamed, add .renamedTable(NEW_TABLE, \"" + name + "\")";
+    }
+}

@@ -1,0 +1,144 @@
+package dev.coracle.entities.internal.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.conversion.ValueType;
+import dev.coracle.entities.internal.conversion.ValueType.Field;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The text file in which an application's repository keeps the stored schemas of an entity type.
+ *
+ * <p>Each line describes a role, or a field of the less indented line above it, as {@code name: kind Class}. The class is
+ * omitted if it equals the kind. An enum constant has only a name. {@code name: ^2} refers to the type that is two levels
+ * up, and thereby describes a recursive type.
+ */
+public final class SchemaTextFile {
+    private static final String HEADER =
+            "# The stored schemas of an entity type. TestEntities.checkSchema updates this file; commit it.\n";
+    private static final Pattern LINE =
+            Pattern.compile("((?:  )*)([^\\s:][^:]*)?(?:: (?:\\^([1-9]\\d{0,3})|(\\S+)(?: (\\S+))?))?");
+    private static final int MAX_DEPTH = 200;
+
+    private SchemaTextFile() {}
+
+    /**
+     * Compares a version with the file, and returns the undeclared changes. If there are none, writes the version's
+     * schemas to the file.
+     */
+    public static List<String> checkAndUpdate(SchemaVersion version, Path file) throws IOException {
+        String text = print(version);
+        if (Files.exists(file)) {
+            byte[] bytes = Files.readAllBytes(file);
+            // The byte order mark of UTF-16 consists of the bytes 0xFE and 0xFF.
+            String stored =
+                    new String(bytes, bytes.length > 1 && (bytes[0] | 1) == -1 ? UTF_16 : UTF_8).replace("\uFEFF", "");
+            if (stored.lines().toList().equals(text.lines().toList())) {
+                return List.of();
+            }
+            SchemaChangeCheck check = new SchemaChangeCheck(parse(version, stored, file));
+            List<String> problems = new ArrayList<>(check.undeclaredChanges());
+            problems.addAll(check.assumedRenames());
+            if (!problems.isEmpty()) {
+                return problems;
+            }
+        }
+        Files.createDirectories(file.toAbsolutePath().resolve("..").normalize());
+        Files.writeString(file, text);
+        return List.of();
+    }
+
+    private static String print(SchemaVersion version) {
+        StringBuilder text = new StringBuilder(HEADER);
+        version.roles(name -> name).stream()
+                .filter(SchemaVersion.Role::isStored)
+                .forEach(role -> print(role.name(), role.schema().type, new ArrayList<>(), text));
+        return text.toString();
+    }
+
+    private static void print(String name, ValueType type, List<ValueType> parents, StringBuilder text) {
+        text.append("  ".repeat(parents.size())).append(name);
+        if (parents.contains(type)) {
+            boolean isConstant = type.kind.equals(ValueType.ENUM);
+            text.append(isConstant ? "" : ": ^" + (parents.size() - parents.indexOf(type)))
+                    .append('\n');
+            return;
+        }
+        text.append(": ")
+                .append(type.kind)
+                .append(type.name.isEmpty() || type.name.equals(type.kind) ? "" : " " + type.name)
+                .append('\n');
+        parents.add(type);
+        type.fields.forEach(field -> print(field.name(), field.type(), parents, text));
+        parents.remove(type);
+    }
+
+    private static RecordedSchemas parse(SchemaVersion version, String text, Path file) {
+        ValueType roles = new ValueType("", "");
+        List<ValueType> parents = new ArrayList<>(List.of(roles));
+        List<String> lines = text.lines().map(String::stripTrailing).toList();
+        for (int i = 0; i < lines.size(); i++) {
+            if (!lines.get(i).isEmpty() && !lines.get(i).startsWith("#") && !addLine(lines.get(i), parents)) {
+                throw corrupt(file, "line " + (i + 1) + " is not a valid field");
+            }
+        }
+        List<SchemaHistory.Entry> entries = new ArrayList<>();
+        Map<Long, ValueSchema> schemas = new HashMap<>();
+        Map<String, String> tables = new HashMap<>();
+        for (Field role : roles.fields) {
+            ValueSchema schema;
+            try {
+                schema = ValueSchema.decode(ValueSchema.of(role.type()).bytes);
+            } catch (IllegalArgumentException e) {
+                throw corrupt(file, "the " + role.name() + " is invalid (" + e.getMessage() + ")");
+            }
+            schemas.put(schema.id, schema);
+            entries.add(new SchemaHistory.Entry(role.name(), schema.id, false, true));
+            String table = RecordedSchemas.tableOf(role.name());
+            if (table != null) {
+                tables.put(table, table);
+            }
+        }
+        if (roles.field(SchemaHistory.STATE) == null) {
+            throw corrupt(file, "the state is missing");
+        }
+        return new RecordedSchemas(version, new SchemaHistory(0, true, entries, List.of(), List.of(), tables), schemas);
+    }
+
+    /** Adds a line's field to the type above it. Returns false if the line is invalid. */
+    private static boolean addLine(String line, List<ValueType> parents) {
+        Matcher parts = LINE.matcher(line);
+        if (line.length() > 4 * MAX_DEPTH || !parts.matches()) {
+            return false;
+        }
+        int depth = parts.group(1).length() / 2;
+        int up = parts.group(3) == null ? 1 : Integer.parseInt(parts.group(3));
+        if (depth >= parents.size() || (parts.group(4) == null && up > depth)) {
+            return false;
+        }
+        parents.subList(depth + 1, parents.size()).clear();
+        ValueType type = parts.group(4) == null
+                ? parents.get(depth + 1 - up)
+                : new ValueType(parts.group(4), parts.group(parts.group(5) == null ? 4 : 5));
+        parents.get(depth).fields.add(new Field(parts.group(2) == null ? "" : parts.group(2), type));
+        if (parts.group(4) != null) {
+            parents.add(type);
+        }
+        return true;
+    }
+
+    private static IllegalArgumentException corrupt(Path file, String reason) {
+        return new IllegalArgumentException("file: in " + file + ", " + reason + ". Restore it from version control");
+    }
+}

@@ -1,0 +1,138 @@
+package dev.coracle.entities.internal.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.coracle.entities.Command;
+import dev.coracle.entities.internal.conversion.SchemaDeclarations;
+import dev.coracle.entities.internal.conversion.ValueMigration;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.conversion.ValueType;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** The schemas of an entity type's state, requests, results and tables in the running version of the application. */
+public final class SchemaVersion {
+    /**
+     * One class of commands or queries.
+     *
+     * @param schema the schema of a sealed interface that permits only this class
+     */
+    public record RequestClass(String name, boolean isCommand, ValueSchema schema, VersionedCodec result) {}
+
+    /** The codecs of one table. */
+    public record TableCodecs(VersionedCodec keys, VersionedCodec rows) {}
+
+    /**
+     * The schema of one kind of value.
+     *
+     * @param name the role's name in the {@link SchemaHistory}
+     * @param isStored false for queries and their results
+     */
+    public record Role(String name, ValueSchema schema, boolean isStored) {}
+
+    public final String typeName;
+
+    /** A hash of all schemas and declarations. */
+    public final long id;
+
+    public final VersionedCodec state;
+    public final VersionedCodec requests;
+    public final Map<String, TableCodecs> tables = new TreeMap<>();
+
+    /** Maps a table's former name to its current name, or to the empty string if the table is dropped. */
+    public final Map<String, String> formerTables;
+
+    private final EntityRequestTypeRegistry registry;
+    private final Map<String, RequestClass> byName = new TreeMap<>();
+    private final Map<Class<?>, RequestClass> byClass = new HashMap<>();
+    private final Map<String, String> formerClasses = new HashMap<>();
+    private final Set<String> logged = ConcurrentHashMap.newKeySet();
+
+    SchemaVersion(EntitySchema<?> type, SchemaDeclarations declarations) {
+        List<ValueMigration> migrations = declarations.resolveMigrations();
+        Function<EntityValueCodec<?>, VersionedCodec> versioned =
+                plain -> new VersionedCodec(plain, ValueSchema.of(declarations.typeOf(plain.codec())), migrations);
+        typeName = type.name();
+        registry = type.requests();
+        formerTables = declarations.formerTables();
+        state = versioned.apply(type.states());
+        requests = versioned.apply(registry.values());
+        ValueType root = requests.schema.type;
+        registry.results().forEach((requestClass, result) -> {
+            ValueType.Field field = Objects.requireNonNull(root.field(requestClass.getSimpleName()));
+            RequestClass request = new RequestClass(
+                    field.name(),
+                    Command.class.isAssignableFrom(requestClass),
+                    ValueSchema.of(root.permitting(field)),
+                    versioned.apply(result));
+            byName.put(field.name(), request);
+            byClass.put(requestClass, request);
+            field.formerNames().forEach(former -> formerClasses.put(former, field.name()));
+        });
+        for (TableSchema<?, ?> table : type.listedTables()) {
+            if (formerTables.containsKey(table.name())) {
+                throw SchemaDeclarations.stillInUse(table.name(), "the tables of " + typeName);
+            }
+            // Keys are never converted, so migrations do not apply to them.
+            VersionedCodec keys = new VersionedCodec(
+                    table.keys(),
+                    ValueSchema.of(SchemaDeclarations.NONE.typeOf(table.keys().codec())),
+                    List.of());
+            tables.put(table.name(), new TableCodecs(keys, versioned.apply(table.values())));
+        }
+        StringBuilder all = new StringBuilder(formerTables.toString());
+        roles(name -> name).forEach(role -> all.append(role.name).append(role.schema.id));
+        migrations.forEach(each -> all.append(each.source().id).append(each.target().id));
+        id = ValueSchema.hash(all.toString().getBytes(UTF_8));
+    }
+
+    /**
+     * Returns all roles of this version.
+     *
+     * @param storedNames maps a table's name to the name in the keys of its rows
+     */
+    public List<Role> roles(UnaryOperator<String> storedNames) {
+        List<Role> roles = new ArrayList<>(List.of(new Role(SchemaHistory.STATE, state.schema, true)));
+        byName.forEach((name, request) -> {
+            roles.add(new Role(SchemaHistory.REQUEST + name, request.schema, request.isCommand));
+            roles.add(new Role(SchemaHistory.RESULT + name, request.result.schema, request.isCommand));
+        });
+        tables.forEach((name, table) -> {
+            roles.add(new Role(SchemaHistory.KEY + storedNames.apply(name), table.keys.schema, true));
+            roles.add(new Role(SchemaHistory.ROW + storedNames.apply(name), table.rows.schema, true));
+        });
+        return roles;
+    }
+
+    /** Returns the class of a command or query. Throws if that class does not belong to this entity type. */
+    public RequestClass classOf(Object request) {
+        registry.requireListed(request);
+        return Objects.requireNonNull(
+                byClass.get(request instanceof Enum<?> constant ? constant.getDeclaringClass() : request.getClass()));
+    }
+
+    /** Returns the request class that has or had the given simple name, or null if there is none. */
+    public @Nullable RequestClass classNamed(String name) {
+        return byName.get(currentName(name));
+    }
+
+    /** Returns the current simple name of a request class that may have been renamed. */
+    public String currentName(String name) {
+        return formerClasses.getOrDefault(name, name);
+    }
+
+    /** Returns true the first time that it is called with a text, so that the shards do not all log that text. */
+    boolean isNew(String logText) {
+        return logged.add(logText);
+    }
+}

@@ -1,0 +1,167 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.rows.RowSource;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes and decodes the application's values for one replica of a shard, with the schemas that the shard records. */
+public final class ShardSchemas {
+    public final EntitySchema<?> type;
+    public final SchemaVersion own;
+    public final SchemaGuard guard;
+
+    private volatile RecordedSchemas recorded;
+    private volatile Mode mode = Mode.STRICT;
+    private volatile List<String> warnings = List.of();
+
+    public ShardSchemas(EntitySchema<?> type) {
+        this.type = type;
+        own = type.version();
+        guard = new SchemaGuard(own);
+        recorded = RecordedSchemas.empty(own);
+    }
+
+    /** Reads the recorded schemas. Called after the rows were opened or replaced, and after the history has changed. */
+    public void load(RowSource rows) {
+        SchemaHistory history =
+                Objects.requireNonNullElse(rows.get(RowKeys.schemaHistory(), SchemaHistory.CODEC), SchemaHistory.NONE);
+        Map<Long, ValueSchema> schemas = new HashMap<>();
+        for (SchemaHistory.Entry entry : history.entries()) {
+            long id = entry.schemaId();
+            schemas.put(id, ValueSchema.withId(id, () -> Objects.requireNonNull(rows.get(RowKeys.schema(id)))));
+        }
+        recorded = new RecordedSchemas(own, history, schemas);
+        // After a migration, newer values may lack the declarations that keep this version from mistaking their fields.
+        mode = history.retiredVersions().contains(own.id) ? Mode.DECLARED_ONLY : Mode.STRICT;
+        warnings = List.of();
+        if (history.current() == own.id) {
+            // Let the data directory record this version now, because nobody may ask for a follower's status.
+            guard.leadershipProblem(recorded, 0);
+        }
+    }
+
+    public RecordedSchemas recorded() {
+        return recorded;
+    }
+
+    public boolean usesTags() {
+        return recorded.history.isTagged();
+    }
+
+    private byte[] toStored(ValueSchema schema, byte[] value) {
+        return usesTags() ? TaggedValue.byId(schema.id, value) : value;
+    }
+
+    /** Returns the stored form of a state or a table's row. */
+    public byte[] encode(VersionedCodec codec, Object value) {
+        return toStored(codec.schema, codec.plain.encodeReadable(value));
+    }
+
+    /** Encodes a command for a message to an entity of the given type. */
+    public byte[] encodeMessage(EntitySchema<?> recipient, Object command) {
+        byte[] value = recipient.requests().encodeReadable(command);
+        return usesTags() ? recipient.version().classOf(command).schema().inline(value) : value;
+    }
+
+    /** Encodes a command for a timer. */
+    public byte[] encodeTimer(Object command) {
+        return toStored(own.classOf(command).schema(), type.requests().encodeReadable(command));
+    }
+
+    public Object decodeState(byte[] stored) {
+        return decode(own.state, SchemaHistory.STATE, stored);
+    }
+
+    public Object decodeRow(String table, byte[] stored) {
+        return decode(rowsOf(table), SchemaHistory.ROW + recorded.storedName(table), stored);
+    }
+
+    public Object decodeRequest(byte[] stored) {
+        return decode(own.requests, new TaggedValue(stored).isTagged() ? "" : roleOfRequest(stored), stored);
+    }
+
+    public VersionedCodec rowsOf(String table) {
+        return Objects.requireNonNull(own.tables.get(table), table).rows();
+    }
+
+    public static String roleOfRequest(byte[] request) {
+        return SchemaHistory.REQUEST + EntityRequestTypeRegistry.classOf(request);
+    }
+
+    /**
+     * Returns the name that a request's class had while values were written without tags. If the class was renamed, either
+     * the caller or this version may know the former name.
+     */
+    public String untaggedNameOf(byte[] request) {
+        String name = EntityRequestTypeRegistry.classOf(request);
+        if (recorded.untagged(SchemaHistory.REQUEST + name) != null) {
+            return name;
+        }
+        ValueSchema callers;
+        try {
+            callers = writerOf(new TaggedValue(request), "", own.requests.schema);
+        } catch (IllegalArgumentException corrupt) {
+            return name;
+        }
+        return Stream.of(own.requests.schema, callers)
+                .map(schema -> schema.type.field(name))
+                .filter(Objects::nonNull)
+                .flatMap(field -> field.formerNames().stream())
+                .filter(former -> recorded.untagged(SchemaHistory.REQUEST + former) != null)
+                .findFirst()
+                .orElse(name);
+    }
+
+    private Object decode(VersionedCodec codec, String role, byte[] stored) {
+        TaggedValue tagged = new TaggedValue(stored);
+        Object value = codec.decode(tagged.value(), writerOf(tagged, role, codec.schema), mode);
+        if (value == null) {
+            throw new IllegalArgumentException("the value is null");
+        }
+        return value;
+    }
+
+    /**
+     * Returns the schema with which a value was written.
+     *
+     * @param current the running version's schema for the role, which applies if the shard has recorded no other
+     */
+    public ValueSchema writerOf(TaggedValue value, String role, ValueSchema current) {
+        long id = value.schemaId();
+        if (id == current.id) {
+            return current;
+        }
+        if (value.isInline()) {
+            return ValueSchema.of(value);
+        }
+        ValueSchema schema = find(id, role);
+        if (schema == null && id != 0) {
+            throw new IllegalArgumentException("the value's schema " + Long.toHexString(id) + " is not recorded");
+        }
+        return schema == null ? current : schema;
+    }
+
+    /** Returns the recorded schema with the given ID, or the role's schema for untagged values if the ID is 0. */
+    public @Nullable ValueSchema find(long id, String role) {
+        return id == 0 ? recorded.untagged(role) : recorded.schemas.get(id);
+    }
+
+    /** Makes the shard's status warn about a stored value, until the replica restarts or the schemas change. */
+    public void onUndecodable(String description) {
+        warnings = List.of(description + ". Deploy a version that can convert the value; `coracle entities migrate`"
+                + " counts such values");
+    }
+
+    public List<String> warnings() {
+        return warnings;
+    }
+}

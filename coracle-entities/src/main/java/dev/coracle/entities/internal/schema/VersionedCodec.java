@@ -1,0 +1,66 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.entities.internal.conversion.ValueConversion;
+import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
+import dev.coracle.entities.internal.conversion.ValueMigration;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.TaggedValue;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes the values of one of the application's types, whichever schema they were written with. Thread-safe. */
+public final class VersionedCodec {
+    private static final int MAX_CONVERSIONS = 1024;
+
+    private record Key(long writer, Mode mode) {}
+
+    /** Encodes and decodes untagged values of the current schema. */
+    public final EntityValueCodec<?> plain;
+
+    public final ValueSchema schema;
+    private final List<ValueMigration> migrations;
+    private final Map<Key, ValueConversion> conversions = new ConcurrentHashMap<>();
+
+    VersionedCodec(EntityValueCodec<?> plain, ValueSchema schema, List<ValueMigration> migrations) {
+        this.plain = plain;
+        this.schema = schema;
+        this.migrations = migrations;
+    }
+
+    public ValueConversion conversionFrom(ValueSchema writer, Mode mode) {
+        Key key = new Key(writer.id, mode);
+        ValueConversion conversion = conversions.get(key);
+        if (conversion == null) {
+            conversion = new ValueConversion(writer.type, schema.type, mode, migrations);
+            if (conversions.size() >= MAX_CONVERSIONS) {
+                conversions.clear();
+            }
+            conversions.put(key, conversion);
+        }
+        return conversion;
+    }
+
+    /**
+     * Decodes an untagged value that was written with the given schema.
+     *
+     * @throws IllegalArgumentException if the current type cannot represent the value
+     */
+    public @Nullable Object decode(byte[] value, ValueSchema writer, Mode mode) {
+        byte[] current =
+                writer.id == schema.id ? value : conversionFrom(writer, mode).convert(value, writer, schema);
+        return mode == Mode.LENIENT ? plain.read(current, Answer.EMPTY) : plain.decode(current);
+    }
+
+    /** Decodes a value from a leader's response. Fields that the caller's type does not have are ignored. */
+    @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // The caller chose the codec for T.
+    public <T extends @Nullable Object> T read(byte[] value, Answer answer) {
+        TaggedValue tagged = new TaggedValue(value);
+        return (T)
+                (tagged.isInline()
+                        ? decode(tagged.value(), ValueSchema.of(tagged), Mode.LENIENT)
+                        : plain.read(value, answer));
+    }
+}

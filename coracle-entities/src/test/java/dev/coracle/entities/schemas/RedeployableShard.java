@@ -1,0 +1,164 @@
+package dev.coracle.entities.schemas;
+
+import dev.coracle.RaftException;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.RecordingEffects;
+import dev.coracle.effects.SchemaRecordingStateMachine;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.internal.client.EntityAdminClient;
+import dev.coracle.entities.internal.client.EntityClient;
+import dev.coracle.entities.internal.client.EntityShardRouter;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.shard.InMemoryShard;
+import dev.coracle.entities.internal.shard.ShardAccess;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** One shard whose rows stay while versions of the application take turns as its leader. */
+final class RedeployableShard implements EntityShardRouter.Shard {
+    /** A host's data directory. */
+    static final class Directory implements SchemaRecordingStateMachine.SchemaStore {
+        byte[] legacyShape;
+        byte[] content;
+        boolean isAccepted;
+        String unreadyReason = "";
+
+        @Override
+        public byte[] legacyShape() {
+            return legacyShape;
+        }
+
+        @Override
+        public byte[] read() {
+            return content;
+        }
+
+        @Override
+        public void write(byte[] bytes) {
+            content = bytes;
+        }
+
+        @Override
+        public boolean isAccepted() {
+            return isAccepted;
+        }
+
+        @Override
+        public String acceptAdvice() {
+            return "accept it";
+        }
+
+        @Override
+        public void setUnreadyReason(String reason) {
+            unreadyReason = reason;
+        }
+    }
+
+    private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+    private final Queue<LocalCall> calls = new ArrayDeque<>();
+    private Instant now = Instant.ofEpochSecond(1_000_000);
+
+    final List<Batch.Send> undelivered = new ArrayList<>();
+    Directory directory = new Directory();
+    InMemoryShard machine;
+    int level = 9;
+
+    /** Whether callers send their requests as releases before level 9 do. */
+    boolean hasOldCallers;
+
+    /** Starts a version, and returns why the version does not start or lead. A refused version changes nothing. */
+    String tryDeploy(EntityType<?> type) {
+        InMemoryShard next = new InMemoryShard(type, type.name() + "/0");
+        next.setSchemaStore(directory);
+        String problem = next.startProblem(level);
+        if (!problem.isEmpty()) {
+            return "does not start: " + problem;
+        }
+        if (machine != null) {
+            try {
+                ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+                machine.snapshot().writeTo(snapshot);
+                next.restore(new ByteArrayInputStream(snapshot.toByteArray()));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        problem = next.schemaProblem(level);
+        if (!problem.isEmpty()) {
+            return "does not lead: " + problem;
+        }
+        machine = next;
+        settle();
+        return "";
+    }
+
+    <S> Entities<S> deploy(EntityType<S> type) {
+        String problem = tryDeploy(type);
+        if (!problem.isEmpty()) {
+            throw new AssertionError(problem);
+        }
+        return caller(type);
+    }
+
+    <S> Entities<S> caller(EntityType<S> type) {
+        return new EntityClient<>(EntitySchema.of(type), EntityShardRouter.toOne(this), null);
+    }
+
+    EntityAdmin admin() {
+        return new EntityAdminClient(EntityShardRouter.toOne(this));
+    }
+
+    void advance(Duration time) {
+        now = now.plus(time);
+        settle();
+    }
+
+    void deliver() {
+        while (!undelivered.isEmpty()) {
+            machine.apply(Input.CODEC.decode(undelivered.remove(0).letter()), log);
+            settle();
+        }
+    }
+
+    private void settle() {
+        for (Input batch;
+                (batch = machine.decide(ShardAccess.turn(calls, now, level)).orElse(null)) != null; ) {
+            machine.apply(batch, log);
+            undelivered.addAll(((Batch) batch).messages());
+        }
+    }
+
+    @Override
+    public <T> CompletableFuture<T> call(
+            Input request, DecidingStateMachine.Mode mode, Duration timeout, Function<Answer, T> reader) {
+        Input sent = hasOldCallers && request instanceof Input.Versioned newer ? newer.forOlderLeader() : request;
+        LocalCall call = new LocalCall(sent, mode);
+        if (mode == DecidingStateMachine.Mode.QUERY) {
+            call.answer(machine.query(sent));
+        } else {
+            calls.add(call);
+            settle();
+        }
+        try {
+            return CompletableFuture.completedFuture(reader.apply(call.outcome().orElseThrow()));
+        } catch (RaftException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+}

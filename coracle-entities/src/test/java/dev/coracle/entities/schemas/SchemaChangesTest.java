@@ -1,0 +1,383 @@
+package dev.coracle.entities.schemas;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.RaftException;
+import dev.coracle.contracts.Mutations;
+import dev.coracle.effects.Once;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.Entity;
+import dev.coracle.entities.EntityType;
+import dev.coracle.entities.EntityView;
+import dev.coracle.entities.MigrationReport;
+import dev.coracle.entities.Query;
+import dev.coracle.entities.Table;
+import dev.coracle.entities.TestEntities;
+import dev.coracle.entities.internal.format.RowKeys;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Deploys versions of one entity type on a shard that keeps its rows. */
+class SchemaChangesTest {
+    /** The first version. */
+    interface One {
+        Table<Long, String> NOTES = Table.of("notes", Long.class, String.class);
+        Table<Long, String> FAXES = Table.of("faxes", Long.class, String.class);
+
+        record Account(long cents, String fax) {}
+
+        record Receipt(long balance, long fee) {}
+
+        sealed interface Request {}
+
+        record Book(long cents, long fee) implements Request, Command<Account, Receipt> {
+            @Override
+            public Receipt run(Entity<Account> account) {
+                long balance = (account.exists() ? account.state().cents : 0) + cents - fee;
+                account.set(new Account(balance, "555"));
+                account.table(NOTES).put(1L, "note");
+                account.table(FAXES).put(1L, "fax");
+                return new Receipt(balance, fee);
+            }
+        }
+
+        /** Books the amount by a timer, by a message, and by the refund of a message that is refused. */
+        record BookLater(long cents) implements Request, Command<Account, Void> {
+            @Override
+            public Void run(Entity<Account> account) {
+                account.schedule("t", account.now().plusSeconds(60), new Book(cents, 1));
+                account.send(TYPE, account.key(), new Book(cents, 1));
+                account.send(TYPE, "nobody", new BookLater(0), new Book(cents, 1));
+                return null;
+            }
+        }
+
+        record Note() implements Request, Query<Account, String> {
+            @Override
+            public String run(EntityView<Account> account) {
+                return account.table(NOTES).get(1L).orElse("none");
+            }
+        }
+
+        EntityType<Account> TYPE =
+                EntityType.of("accounts", Account.class, Request.class).tables(NOTES, FAXES);
+    }
+
+    /** Reorders and renames, drops a field and a table, and adds a field. A rollback is possible. */
+    interface Two {
+        Table<Long, String> MEMOS = Table.of("memos", Long.class, String.class);
+
+        record Account(String tier, long cents) {}
+
+        record Receipt(long fee, long balance) {}
+
+        sealed interface Request {}
+
+        record Post(long fee, long cents) implements Request, Command<Account, Receipt> {
+            @Override
+            public Receipt run(Entity<Account> account) {
+                long balance = account.state().cents + cents - fee;
+                account.set(new Account(cents >= 1000 ? "gold" : null, balance));
+                return new Receipt(fee, balance);
+            }
+        }
+
+        record BookLater(long cents) implements Request, Command<Account, Void> {
+            @Override
+            public Void run(Entity<Account> account) {
+                account.state();
+                return null;
+            }
+        }
+
+        record Memo() implements Request, Query<Account, String> {
+            @Override
+            public String run(EntityView<Account> account) {
+                return account.table(MEMOS).get(1L).orElse("none");
+            }
+        }
+
+        EntityType<Account> UNDECLARED =
+                EntityType.of("accounts", Account.class, Request.class).tables(MEMOS);
+        EntityType<Account> TYPE = UNDECLARED
+                .droppedField(Account.class, "fax")
+                .renamedClass(Post.class, "Book")
+                .renamedTable(MEMOS, "notes")
+                .droppedTable("faxes");
+    }
+
+    /** Converts the balance with a function. */
+    interface Three {
+        record Account(BigDecimal euros) {}
+
+        sealed interface Request {}
+
+        record Book(long cents, long fee) implements Request, Command<Account, One.Receipt> {
+            @Override
+            public One.Receipt run(Entity<Account> account) {
+                account.set(new Account(account.state().euros.add(BigDecimal.valueOf(cents - fee, 2))));
+                return new One.Receipt(account.state().euros.unscaledValue().longValue(), fee);
+            }
+        }
+
+        record BookLater(long cents) implements Request, Command<Account, Void> {
+            @Override
+            public Void run(Entity<Account> account) {
+                return null;
+            }
+        }
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .tables(One.NOTES, One.FAXES)
+                .migrate(One.Account.class, old -> new Account(BigDecimal.valueOf(Math.toIntExact(old.cents), 2)));
+    }
+
+    private final RedeployableShard shard = new RedeployableShard();
+    private Entities<One.Account> one;
+
+    @BeforeEach
+    void openAnAccount() {
+        start(9);
+    }
+
+    private void start(int level) {
+        shard.level = level;
+        shard.machine = null;
+        shard.directory = new RedeployableShard.Directory();
+        one = shard.deploy(One.TYPE);
+        one.of("ann").call(new One.Book(100, 0)).join();
+    }
+
+    private static RaftException failureOf(CompletableFuture<?> request) {
+        return RaftException.of(request.handle((result, failure) -> failure).join());
+    }
+
+    private MigrationReport migrate() {
+        return shard.admin().migrate(progress -> {}).join();
+    }
+
+    @Test
+    void anUndeclaredChangeIsRefusedWhateverTheDirectoryHolds() {
+        String[] advice = {
+            "\"accounts\"",
+            ".droppedField(Account.class, \"fax\")",
+            ".renamedClass(NewName.class, \"Book\")",
+            ".renamedTable(NEW_TABLE, \"notes\")",
+            ".droppedTable(\"faxes\")",
+            "accept it"
+        };
+        assertThat(shard.tryDeploy(Two.UNDECLARED))
+                .startsWith("does not start")
+                .contains(advice)
+                .doesNotContain("Note");
+        shard.directory = new RedeployableShard.Directory();
+        for (int restarts = 0; restarts < 2; restarts++) {
+            assertThat(shard.tryDeploy(Two.UNDECLARED))
+                    .startsWith("does not lead")
+                    .contains(advice);
+            assertThat(shard.directory.unreadyReason).contains("fax");
+        }
+        shard.directory.isAccepted = true;
+        Entities<Two.Account> two = shard.deploy(Two.UNDECLARED);
+        assertThat(failureOf(two.of("ann").call(new Two.Post(0, 1)))).hasMessageContaining("Account.fax has a value");
+    }
+
+    @Test
+    void statesRowsTimersMessagesAndRefundsOfTheOldVersionAreConverted() {
+        for (int level : new int[] {8, 9}) {
+            start(level);
+            one.of("ann").call(new One.BookLater(11)).join();
+            shard.level = 9;
+            Entities<Two.Account> two = shard.deploy(Two.TYPE);
+            shard.deliver();
+            shard.advance(Duration.ofMinutes(2));
+            assertThat(two.of("ann").find().join()).contains(new Two.Account(null, 130));
+            assertThat(two.of("ann").query(new Two.Memo()).join()).isEqualTo("note");
+        }
+    }
+
+    @Test
+    void callersOfEitherVersionGetTheirOwnMeaningAndTheirStoredResults() {
+        for (int run = 0; run < 3; run++) {
+            start(run == 0 ? 9 : 8);
+            shard.hasOldCallers = run == 2;
+            assertThat(one.of("ann").call(new One.Book(20, 3), Once.key("k")).join())
+                    .isEqualTo(new One.Receipt(117, 3));
+            shard.level = 9;
+            Entities<Two.Account> two = shard.deploy(Two.TYPE);
+            assertThat(one.of("ann").call(new One.Book(20, 3), Once.key("k")).join())
+                    .isEqualTo(new One.Receipt(117, 3));
+            assertThat(one.of("ann").call(new One.Book(10, 1), Once.key("l")).join())
+                    .isEqualTo(new One.Receipt(126, 1));
+            assertThat(one.of("ann").call(new One.Book(10, 1), Once.key("l")).join())
+                    .isEqualTo(new One.Receipt(126, 1));
+            assertThat(one.list("", 9).join().values()).containsExactly(new One.Account(126, null));
+            shard.hasOldCallers = false;
+            assertThat(two.of("ann").call(new Two.Post(3, 20), Once.key("k")).join())
+                    .isEqualTo(new Two.Receipt(3, 117));
+            assertThat(failureOf(two.of("ann").call(new Two.Post(3, 21), Once.key("k"))))
+                    .hasMessageContaining("already used");
+            assertThat(failureOf(one.of("ann").call(new One.Book(1, 10), Once.key("l"))))
+                    .hasMessageContaining("already used");
+            shard.deploy(One.TYPE);
+            assertThat(two.of("ann").call(new Two.Post(1, 10), Once.key("l")).join())
+                    .isEqualTo(new Two.Receipt(1, 126));
+            assertThat(two.of("ann").call(new Two.Post(2, 5)).join()).isEqualTo(new Two.Receipt(2, 129));
+        }
+    }
+
+    @Test
+    void aRollbackFailsOnlyTheEntitiesThatUseANewField() {
+        one.of("bob").call(new One.Book(5, 0)).join();
+        Entities<Two.Account> two = shard.deploy(Two.TYPE);
+        two.of("ann").call(new Two.Post(0, 1000)).join();
+        two.of("bob").call(new Two.Post(0, 1)).join();
+        shard.directory = new RedeployableShard.Directory();
+        shard.deploy(Two.TYPE);
+        shard.deploy(One.TYPE);
+        assertThat(one.of("bob").call(new One.Book(1, 0)).join().balance()).isEqualTo(7);
+        assertThat(one.of("bob").query(new One.Note()).join()).isEqualTo("note");
+        assertThat(shard.machine.warnings()).isEmpty();
+        assertThat(failureOf(one.of("ann").call(new One.Book(1, 0))).certainty())
+                .isEqualTo(RaftException.Certainty.RETRY);
+        assertThat(shard.machine.warnings()).singleElement().asString().contains("\"ann\"", "Account.tier");
+        assertThat(shard.deploy(Two.TYPE).of("ann").find().join()).contains(new Two.Account("gold", 1100));
+    }
+
+    @Test
+    void aChangeThatAnEarlierReleaseWouldMisreadWaitsForTheLevel() {
+        start(8);
+        assertThat(shard.tryDeploy(Two.TYPE)).contains("cluster require --level 9", "the state", "table memos");
+        assertThat(failureOf(shard.admin().migrate(progress -> {}))).hasMessageContaining("needs level 9");
+    }
+
+    @Test
+    void declarationsCanBeDeletedOnlyAfterAMigration() {
+        for (int i = 0; i < 300; i++) {
+            one.of("k" + i).call(new One.Book(i, 0)).join();
+        }
+        one.of("ann").call(new One.BookLater(11)).join();
+        shard.undelivered.clear();
+        shard.deploy(Two.TYPE);
+        assertThat(shard.tryDeploy(Two.UNDECLARED)).startsWith("does not lead").contains("was deleted");
+
+        MigrationReport report = migrate();
+        assertThat(report.declarationsCanBeDeleted()).isTrue();
+        assertThat(report.rewritten()).isEqualTo(301 + 301 + 1);
+        assertThat(migrate().rewritten()).isZero();
+        assertThat(shard.machine.rows())
+                .noneMatch(row -> row.key()[0] == RowKeys.OWNED
+                        && RowKeys.tableOf(row.key()).equals("faxes"));
+        Entities<Two.Account> two = shard.deploy(Two.UNDECLARED);
+        shard.advance(Duration.ofMinutes(2));
+        assertThat(two.of("ann").find().join()).contains(new Two.Account(null, 110));
+        assertThat(two.of("k7").query(new Two.Memo()).join()).isEqualTo("note");
+    }
+
+    @Test
+    void aDroppedTableComesBackOnlyAfterAMigrationAndIsThenEmpty() {
+        EntityType<One.Account> bare =
+                EntityType.of("accounts", One.Account.class, One.Request.class).tables(One.FAXES);
+        EntityType<One.Account> again = bare.tables(One.NOTES).renamedField(One.Account.class, "unused", "fax");
+        shard.deploy(bare.droppedTable("notes"));
+        assertThat(shard.tryDeploy(again)).contains("The declaration for the table notes was deleted");
+        migrate();
+        assertThat(shard.deploy(again).of("ann").query(new One.Note()).join()).isEqualTo("none");
+    }
+
+    @Test
+    void aWaitingMessageKeepsItsDeclarationNeeded() {
+        one.of("ann").call(new One.BookLater(11)).join();
+        shard.deploy(Two.TYPE);
+        shard.admin().pause("Post").join();
+        shard.deliver();
+        assertThat(migrate().neededDeclarations()).containsExactly("Book in the request Book");
+        shard.admin().resume("Post").join();
+        assertThat(migrate().declarationsCanBeDeleted()).isTrue();
+    }
+
+    @Test
+    void aRestoredOlderShardIsCheckedAlthoughTheDirectoryHasRunTheVersion() {
+        var backup = shard.machine;
+        shard.deploy(Two.TYPE);
+        migrate();
+        shard.deploy(Two.UNDECLARED);
+        shard.machine = backup;
+        assertThat(shard.tryDeploy(Two.UNDECLARED)).startsWith("does not lead").contains("notes");
+        assertThat(shard.directory.unreadyReason).isEmpty();
+    }
+
+    @Test
+    void aMigrationThatThrowsFailsOnlyItsEntity() {
+        one.of("rich").call(new One.Book(1L << 40, 0)).join();
+        Entities<Three.Account> three = shard.deploy(Three.TYPE);
+        assertThat(three.of("ann").call(new Three.Book(5, 0)).join().balance()).isEqualTo(105);
+        assertThat(failureOf(three.of("rich").call(new Three.Book(5, 0)))).hasMessageContaining("integer overflow");
+        assertThat(shard.machine.warnings()).singleElement().asString().contains("\"rich\"");
+        MigrationReport report = migrate();
+        assertThat(report.failed()).isOne();
+        assertThat(report.failures()).singleElement().asString().contains("the state of \"rich\"", "overflow");
+        assertThat(report.neededDeclarations()).containsExactly("Account in the state");
+
+        shard.deploy(One.TYPE);
+        assertThat(one.of("rich").call(new One.Book(0, 0)).join().balance()).isEqualTo(1L << 40);
+        assertThat(failureOf(one.of("ann").call(new One.Book(0, 0))).certainty())
+                .isEqualTo(RaftException.Certainty.RETRY);
+    }
+
+    @Test
+    void aSchemaFileFailsTheBuildForAnUndeclaredChange(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("schemas/accounts.txt");
+        TestEntities.checkSchema(One.TYPE, file);
+        String first = Files.readString(file);
+        assertThat(first)
+                .contains("state: record Account\n  cents: long\n  fax: String\n")
+                .doesNotContain("Note");
+        Files.writeString(file, first.replace("\n", "\r\n"), UTF_16);
+        assertThatThrownBy(() -> TestEntities.checkSchema(Two.UNDECLARED, file))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContainingAll(".droppedField(Account.class, \"fax\")", "\"notes\"", "\"Book\"");
+        TestEntities.checkSchema(Two.TYPE, file);
+        TestEntities.checkSchema(Two.UNDECLARED, file);
+        assertThat(Files.readString(file)).contains("tier").doesNotContain("fax");
+
+        new Mutations("schema file", 1).read(first.getBytes(UTF_8), 300, 16 << 20, bytes -> {
+            try {
+                TestEntities.checkSchema(Three.TYPE, Files.write(file, bytes));
+                return true;
+            } catch (IllegalArgumentException | AssertionError refused) {
+                return false;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    /** Released bytes must stay readable: add a file instead of changing this one. */
+    @Test
+    void theFormatsAreThoseOfTheFixture() throws IOException {
+        one.of("ann").call(new One.BookLater(11), Once.key("k")).join();
+        shard.deploy(Two.TYPE);
+        HexFormat hex = HexFormat.of();
+        List<String> lines = new ArrayList<>();
+        shard.machine.rows().forEach(row -> lines.add(hex.formatHex(row.key()) + " " + hex.formatHex(row.value())));
+        shard.undelivered.forEach(message -> lines.add("message " + hex.formatHex(message.letter())));
+        lines.add("directory " + hex.formatHex(shard.directory.content));
+        assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/schemas-9.txt")));
+    }
+}

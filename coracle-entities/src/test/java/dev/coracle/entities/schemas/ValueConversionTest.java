@@ -1,0 +1,251 @@
+package dev.coracle.entities.schemas;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.coracle.Codec;
+import dev.coracle.contracts.Mutations;
+import dev.coracle.entities.internal.conversion.SchemaDeclarations;
+import dev.coracle.entities.internal.conversion.ValueConversion;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/** Converts single values between two versions of a record, in both directions. */
+class ValueConversionTest {
+    private static final SchemaDeclarations NONE = SchemaDeclarations.NONE;
+
+    private record Version(Class<?> type, SchemaDeclarations declarations) {
+        ValueSchema schema() {
+            return ValueSchema.decode(ValueSchema.of(declarations.typeOf(Codec.ofType(type))).bytes);
+        }
+
+        ValueConversion from(Version writer) {
+            return new ValueConversion(
+                    writer.schema().type, schema().type, ValueConversion.Mode.STRICT, declarations.resolveMigrations());
+        }
+
+        Object read(Version writer, Object value) {
+            return Codec.ofType(type)
+                    .decode(from(writer).convert(Codec.ofType(writer.type).encode(value), writer.schema(), schema()));
+        }
+    }
+
+    private static Version plain(Class<?> type) {
+        return new Version(type, NONE);
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <O> SchemaDeclarations migrating(
+            SchemaDeclarations before, Class<O> source, Class<?> target, Function<O, ?> function) {
+        return before.migration(new SchemaDeclarations.Migration(source, target, (Function<Object, ?>) function));
+    }
+
+    record Item(int count, float weight, String name) {}
+
+    record Order(long id, Item first, Map<String, Item> items, Set<Short> sizes, String note, int total) {}
+
+    record NewItem(boolean isGift, String name, double weight, Long count) {}
+
+    record NewOrder(
+            Optional<String> note,
+            Instant paid,
+            Map<String, NewItem> items,
+            BigInteger total,
+            Set<Integer> sizes,
+            List<String> tags,
+            NewItem first,
+            long id) {}
+
+    private static final Order ORDER = new Order(
+            7, new Item(1, 1.5f, "a"), Map.of("b", new Item(0, 0, null)), Set.of((short) 300, (short) -1), "n", 9);
+
+    @Test
+    void fieldsAreAddedReorderedWidenedBoxedAndWrappedWithoutADeclaration() {
+        Version older = plain(Order.class);
+        Version newer = plain(NewOrder.class);
+        NewOrder converted = new NewOrder(
+                Optional.of("n"),
+                null,
+                Map.of("b", new NewItem(false, null, 0, 0L)),
+                BigInteger.valueOf(9),
+                Set.of(300, -1),
+                List.of(),
+                new NewItem(false, "a", 1.5, 1L),
+                7);
+        assertThat(newer.from(older).problems).isEmpty();
+        assertThat(newer.from(older).isPositional()).isFalse();
+        assertThat(newer.read(older, ORDER)).isEqualTo(converted);
+        assertThat(older.from(newer).problems).isNotEmpty();
+        assertThat(older.read(newer, converted)).isEqualTo(ORDER);
+    }
+
+    @Test
+    void anOlderVersionRefusesEachValueThatItWouldTruncate() {
+        for (NewItem item : List.of(
+                new NewItem(true, "a", 1, 1L),
+                new NewItem(false, "a", 0.1, 1L),
+                new NewItem(false, "a", 1, 1L << 40),
+                new NewItem(false, "a", 1, null))) {
+            assertThatThrownBy(() -> plain(Item.class).read(plain(NewItem.class), item))
+                    .isInstanceOf(IllegalArgumentException.class);
+        }
+    }
+
+    record Contact(String name, String fax) {}
+
+    record Login(String name, String password) {}
+
+    record Moved(String phone, String name) {}
+
+    @Test
+    void aFieldInTheSamePlaceIsARenameUnlessTheOldOneIsDropped() {
+        Version contact = plain(Contact.class);
+        assertThat(plain(Login.class).read(contact, new Contact("Ann", "555"))).isEqualTo(new Login("Ann", "555"));
+        assertThat(plain(Login.class).from(contact).assumedRenames).containsOnlyKeys("Contact.fax");
+
+        Version dropping = new Version(Login.class, NONE.droppedField(Login.class, "fax"));
+        assertThat(dropping.read(contact, new Contact("Ann", "555"))).isEqualTo(new Login("Ann", null));
+        assertThat(dropping.from(contact).assumedRenames).isEmpty();
+        assertThatThrownBy(() -> contact.read(dropping, new Login("Ann", "secret")))
+                .hasMessageContaining("Contact.password has a value");
+    }
+
+    @Test
+    void aDeclaredRenameWorksInBothDirections() {
+        Version contact = plain(Contact.class);
+        assertThat(plain(Moved.class).from(contact).problems)
+                .singleElement()
+                .asString()
+                .contains("Moved.fax was removed", ".droppedField(Moved.class, \"fax\")", ".renamedField(Moved.class");
+        Version renamed = new Version(Moved.class, NONE.renamedField(Moved.class, "fax", "phone"));
+        assertThat(renamed.read(contact, new Contact("Ann", "555"))).isEqualTo(new Moved("555", "Ann"));
+        assertThat(contact.read(renamed, new Moved("555", "Ann"))).isEqualTo(new Contact("Ann", "555"));
+    }
+
+    interface One {
+        enum Color {
+            RED,
+            GREY
+        }
+
+        sealed interface Shape {}
+
+        record Dot(Color color) implements Shape {}
+
+        record Group(List<Shape> parts) implements Shape {}
+    }
+
+    interface Two {
+        enum Color {
+            BLUE,
+            GRAY,
+            RED
+        }
+
+        sealed interface Shape {}
+
+        record Point(int size, Color color) implements Shape {}
+
+        record Group(List<Shape> parts) implements Shape {}
+    }
+
+    @Test
+    void constantsAndPermittedClassesAreRenamedInRecursiveTypes() {
+        Version one = plain(One.Shape.class);
+        Version two = new Version(
+                Two.Shape.class,
+                NONE.renamedClass(Two.Point.class, "Dot").renamedField(Two.Color.class, "GREY", "GRAY"));
+        Object before = new One.Group(List.of(new One.Group(List.of(new One.Dot(One.Color.GREY)))));
+        Object after = new Two.Group(List.of(new Two.Group(List.of(new Two.Point(0, Two.Color.GRAY)))));
+        assertThat(two.read(one, before)).isEqualTo(after);
+        assertThat(one.read(two, after)).isEqualTo(before);
+        assertThatThrownBy(() -> one.read(two, new Two.Point(0, Two.Color.BLUE)))
+                .hasMessageContaining("no BLUE");
+        assertThat(plain(Two.Shape.class).from(one).problems)
+                .singleElement()
+                .asString()
+                .contains(".renamedClass(NewName.class, \"Dot\")");
+    }
+
+    record Cents(long cents) {}
+
+    record Euros(long euros) {}
+
+    record Exact(BigDecimal euros, String currency) {}
+
+    record Tiered(long cents, String tier) {}
+
+    @Test
+    void aMigrationAppliesOnlyToTheValuesOfItsSource() {
+        Version cents = plain(Cents.class);
+        Version euros =
+                new Version(Euros.class, migrating(NONE, Cents.class, Euros.class, old -> new Euros(old.cents / 100)));
+        SchemaDeclarations both = migrating(
+                migrating(NONE, Cents.class, Exact.class, old -> new Exact(BigDecimal.valueOf(old.cents, 2), "EUR")),
+                Euros.class,
+                Exact.class,
+                old -> new Exact(BigDecimal.valueOf(old.euros), "EUR"));
+        Version exact = new Version(Exact.class, both);
+        assertThat(euros.read(cents, new Cents(500))).isEqualTo(new Euros(5));
+        assertThat(exact.read(cents, new Cents(550))).isEqualTo(new Exact(new BigDecimal("5.50"), "EUR"));
+        assertThat(exact.read(euros, new Euros(5))).isEqualTo(new Exact(new BigDecimal("5"), "EUR"));
+        assertThat(plain(Euros.class).read(euros, new Euros(5))).isEqualTo(new Euros(5));
+        assertThatThrownBy(() -> cents.read(euros, new Euros(5))).hasMessageContaining("migrated by a newer version");
+
+        Version tiered = new Version(
+                Tiered.class, migrating(NONE, Cents.class, Tiered.class, old -> new Tiered(old.cents, "basic")));
+        assertThat(tiered.read(cents, new Cents(1))).isEqualTo(new Tiered(1, "basic"));
+        assertThat(tiered.read(tiered, new Tiered(1, null))).isEqualTo(new Tiered(1, null));
+    }
+
+    @Test
+    void aDeclarationThatCannotWorkIsRefused() {
+        assertThatThrownBy(() -> NONE.droppedField(Contact.class, "fax")).hasMessageContaining("still in Contact");
+        assertThatThrownBy(() -> NONE.renamedField(Contact.class, "x", "y")).hasMessageContaining("[name, fax]");
+        assertThatThrownBy(() -> migrating(NONE, Cents.class, Cents.class, old -> old))
+                .hasMessageContaining("the same fields");
+    }
+
+    @Test
+    void aCorruptSchemaOrValueIsRejected() {
+        ValueSchema writer = plain(Order.class).schema();
+        ValueSchema reader = plain(NewOrder.class).schema();
+        byte[] value = Codec.ofType(Order.class).encode(ORDER);
+        assertThat(writer.shape).isEqualTo(Codec.ofType(Order.class).shape());
+        assertThat(writer.values.encode(writer.values.decode(value))).isEqualTo(value);
+        Mutations mutations = new Mutations("schemas", 1);
+        mutations.read(Arrays.copyOfRange(writer.bytes, 5, writer.bytes.length), 1000, 4 << 20, body -> {
+            CRC32C checksum = new CRC32C();
+            checksum.update(body);
+            byte[] schema = ByteBuffer.allocate(5 + body.length)
+                    .put((byte) 1)
+                    .putInt((int) checksum.getValue())
+                    .put(body)
+                    .array();
+            return converts(schema, value, reader);
+        });
+        mutations.read(value, 500, 4 << 20, bytes -> converts(writer.bytes, bytes, reader));
+    }
+
+    private static boolean converts(byte[] schema, byte[] value, ValueSchema reader) {
+        try {
+            ValueSchema writer = ValueSchema.decode(schema);
+            return new ValueConversion(writer.type, reader.type, ValueConversion.Mode.LENIENT, List.of())
+                            .convert(value, writer, reader)
+                    != null;
+        } catch (IllegalArgumentException refused) {
+            return false;
+        }
+    }
+}
