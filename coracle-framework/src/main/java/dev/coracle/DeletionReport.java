@@ -72,6 +72,9 @@ public final class DeletionReport {
             if (status.parked() > 0) {
                 lines.add(group + ": dropped parked timers and messages: " + status.parked());
             }
+            if (status.tasks() > 0) {
+                lines.add(group + ": dropped tasks: " + status.tasks());
+            }
             if (status.timers() > 0) {
                 lines.add(group + ": dropped timers: " + status.timers());
             }

@@ -19,8 +19,11 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -322,6 +325,17 @@ public final class RaftHostBuilder {
     public <T> RaftHostBuilder publisher(Topic<T> topic, Publisher<T> publisher) {
         root.publisher(topic, publisher);
         return this;
+    }
+
+    /**
+     * Returns the object of the given class that this builder passes to the host's state machines, and creates that object
+     * on the first call. For Coracle's own modules; applications do not need this method.
+     */
+    public <T> T attachment(Class<T> type, Supplier<T> factory) {
+        Map<Class<?>, Object> all = new HashMap<>(settings.attachments);
+        Object attachment = all.computeIfAbsent(type, absent -> factory.get());
+        settings.attachments = Map.copyOf(all);
+        return type.cast(attachment);
     }
 
     /**

@@ -67,4 +67,27 @@ public interface RequestObserver {
      */
     @Nullable
     Trace onStart(Kind kind, String group);
+
+    /**
+     * Called instead of {@link #onStart(Kind, String)} when a command or query of an entity starts. The default
+     * implementation calls that method.
+     *
+     * @param className the simple name of the command's or query's class
+     * @return the trace that receives the request's further events, or null to ignore the request
+     */
+    default @Nullable Trace onStart(Kind kind, String group, String className) {
+        return onStart(kind, group);
+    }
+
+    /**
+     * Called on the handler's thread when an attempt at an entity's task starts. The attempt's trace receives only
+     * {@link Trace#onEnd}, on that same thread, with the outcome {@code OK}, {@code APPLICATION} or {@code TIMED_OUT}.
+     *
+     * @param type the name of the task's type
+     * @param attempt the number of the attempt, starting at 1
+     * @return the attempt's trace, or null to ignore the attempt, as the default implementation does
+     */
+    default @Nullable Trace onTaskAttempt(String group, String type, int attempt) {
+        return null;
+    }
 }

@@ -114,6 +114,14 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
         }
 
         /**
+         * Returns the executor that runs the handlers of entities' tasks. The submitted tasks may block forever, so each
+         * needs a thread of its own. The default, meant for simulations, is the callback executor {@link #dependents}.
+         */
+        default Executor taskHandlers() {
+            return dependents();
+        }
+
+        /**
          * Returns a view of this thread provider with its own callback executor ({@link #dependents}). Modules such as
          * the key-value store use this view so that slow application callbacks cannot delay them. The default
          * implementation, meant for simulations, returns this instance.

@@ -205,6 +205,10 @@ final class EffectsCommand extends ClusterOperations.Operation {
         if (status.waitingMessages() > 0) {
             lines.accept("received messages that wait: " + status.waitingMessages());
         }
+        if (status.tasks() > 0) {
+            lines.accept("tasks: " + status.tasks() + ", of which " + status.retryingTasks()
+                    + " have failed and are retried");
+        }
         if (status.parked() > 0) {
             lines.accept("parked timers and messages: " + status.parked() + "; `coracle entities parked` lists them");
         }

@@ -71,6 +71,27 @@ public interface Entity<S> extends EntityView<S> {
     void cancel(String name);
 
     /**
+     * Starts a task, whose {@linkplain TaskHandler handler} runs at least once after this command commits. The command that
+     * the handler returns runs on this entity. An unfinished task with the same name is replaced, as if it had been
+     * {@linkplain #cancelTask canceled}. Deleting the entity cancels its tasks.
+     *
+     * @param name the task's name, 1 to 200 bytes in UTF-8
+     * @param task the task's type, which the entity type must list with {@link EntityType#task}
+     * @throws Refusal with the code {@link Refusal#NOT_FOUND} if the entity does not exist
+     */
+    default <I> void start(String name, Task<S, I> task, I input) {
+        throw new UnsupportedOperationException("start");
+    }
+
+    /**
+     * Cancels this entity's task with the given name, so that no command of that task runs any more. An attempt that has
+     * already begun may still succeed in the other system. Does nothing if there is no such task.
+     */
+    default void cancelTask(String name) {
+        throw new UnsupportedOperationException("cancelTask");
+    }
+
+    /**
      * Sends a command as a one-way message to an entity in the same cluster. The command takes effect exactly once, and
      * its result or refusal is ignored. Messages from this entity to one recipient run in the order in which they were
      * sent.

@@ -52,7 +52,7 @@ public interface EntityAdmin {
     CompletableFuture<EntityReport> inspect(String key);
 
     /**
-     * Lists the timers and messages that have failed or are paused (parked work), across all shards.
+     * Lists the timers and messages that have failed or are paused, and the tasks that were given up (parked work), across all shards.
      *
      * @param after the {@link ParkedWork#id} after which the page starts, or an empty string for the first page
      * @param limit the maximum number of entries
@@ -85,7 +85,10 @@ public interface EntityAdmin {
      * Pauses all timers and messages whose command has the given class, in all shards, until {@link #resume} is called.
      * Commands that clients call directly are not affected.
      *
-     * <p>When such a timer or message becomes due, it is set aside as {@link ParkedWork} instead of being run. A paused
+     * <p>The name of a {@linkplain Task task type} pauses the tasks of that type instead, and {@link #ALL_CLASSES} also pauses
+     * all tasks. Attempts that are already running continue.
+     *
+     * <p>When a paused timer or message becomes due, it is set aside as {@link ParkedWork} instead of being run. A paused
      * message also blocks later messages to the same entity. This operation is available only after the cluster's
      * minimum data format version (format level) has been raised to 9.
      *

@@ -54,6 +54,11 @@ public interface EntityType<S> {
     /** Returns a copy of this entity type with the given tables added. */
     EntityType<S> tables(Table<?, ?>... tables);
 
+    /** Returns a copy of this entity type whose commands may {@linkplain Entity#start start} tasks of the given type. */
+    default EntityType<S> task(Task<S, ?> task) {
+        return EntitySchema.of(this).withTask(task);
+    }
+
     /**
      * Returns a copy of this entity type with the given number of replicas per shard. The default is 3.
      *
@@ -118,6 +123,22 @@ public interface EntityType<S> {
      */
     default EntityType<S> droppedTable(String formerName) {
         return EntitySchema.of(this).declare(all -> all.formerTable(formerName, ""));
+    }
+
+    /**
+     * Returns a copy of this entity type in which a task type runs the pending tasks that were started under a former name.
+     * The task type must also be listed with {@link #task}.
+     */
+    default EntityType<S> renamedTask(Task<S, ?> task, String formerName) {
+        return EntitySchema.of(this).declare(all -> all.formerTask(formerName, task.name()));
+    }
+
+    /**
+     * Returns a copy of this entity type that never runs the pending tasks of a task type that was removed. The tasks stay
+     * stored until {@link EntityAdmin#migrate} deletes them.
+     */
+    default EntityType<S> droppedTask(String formerName) {
+        return EntitySchema.of(this).declare(all -> all.formerTask(formerName, ""));
     }
 
     /**

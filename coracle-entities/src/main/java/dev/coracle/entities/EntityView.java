@@ -27,4 +27,18 @@ public interface EntityView<S> {
      * @throws Refusal with the code {@link Refusal#NOT_FOUND} if the entity does not exist
      */
     <K, V> Table.View<K, V> table(Table<K, V> table);
+
+    /**
+     * Returns the host's service of the given class, such as a price list. Register services with
+     * {@link EntityHost#service}. Under Spring Boot, the services are the context's beans.
+     *
+     * <p>Use a service only for quick reads. A command may run more than once before it commits, and blocks its shard while
+     * it runs. To call another system, start a {@link Task}.
+     *
+     * @throws IllegalStateException if the host has no such service. The command or query then fails, even if it catches
+     *     the exception
+     */
+    default <T> T service(Class<T> type) {
+        throw new UnsupportedOperationException("service");
+    }
 }

@@ -1,6 +1,7 @@
 package dev.coracle.entities;
 
 import java.time.Instant;
+import java.util.Optional;
 
 /**
  * A timer or message that has been set aside (parked), because its command failed or its command class is paused. A
@@ -22,6 +23,9 @@ import java.time.Instant;
  * @param since the time at which the timer or message was parked
  * @param nextAttempt the time of the next retry, or {@link #WHEN_RESUMED}
  * @param waiting the number of later messages that are blocked behind this one
+ * @param taskType the name of the task's type if this is a {@link Task} that was given up, and otherwise empty. Such a
+ *     task has the kind {@link Kind#TIMER}, its name as {@code source}, and its input as {@code command}. The task is
+ *     retried only by {@link EntityAdmin#repeat}
  */
 public record ParkedWork(
         String id,
@@ -34,12 +38,41 @@ public record ParkedWork(
         int endedLeaders,
         Instant since,
         Instant nextAttempt,
-        long waiting) {
+        long waiting,
+        Optional<String> taskType) {
     /**
      * The value of {@link #nextAttempt} for a timer or message whose command class is paused. It means that there is no
      * retry until the class is resumed.
      */
     public static final Instant WHEN_RESUMED = Instant.parse("9999-12-31T23:59:59Z");
+
+    /** Creates the description of a timer, a message or a compensating command. */
+    public ParkedWork(
+            String id,
+            String key,
+            Kind kind,
+            String source,
+            String command,
+            String reason,
+            int attempts,
+            int endedLeaders,
+            Instant since,
+            Instant nextAttempt,
+            long waiting) {
+        this(
+                id,
+                key,
+                kind,
+                source,
+                command,
+                reason,
+                attempts,
+                endedLeaders,
+                since,
+                nextAttempt,
+                waiting,
+                Optional.empty());
+    }
 
     /**
      * Tells whether the failed or paused command belongs to a timer, belongs to a message, or is a compensating

@@ -130,6 +130,29 @@ public final class TestEntities {
         shards.require(version);
     }
 
+    /**
+     * Registers the object that {@link EntityView#service} returns for the given class.
+     *
+     * @return this instance
+     */
+    public <T> TestEntities service(Class<T> type, T service) {
+        shards.services.add(type, service);
+        return this;
+    }
+
+    /**
+     * Registers or replaces the handler for a type of task, and runs the tasks that were waiting for a handler. A handler
+     * runs on the test's thread, before the call that started its task returns. A failed attempt is retried when
+     * {@link #advance} passes its backoff.
+     *
+     * @return this instance
+     */
+    public <S, I> TestEntities handler(Task<S, I> task, TaskHandler<S, I> handler) {
+        shards.services.add(task, handler);
+        shards.settle();
+        return this;
+    }
+
     private static <R extends @Nullable Object> R resultOf(CompletableFuture<R> done) {
         try {
             return done.join();

@@ -1,8 +1,11 @@
 package dev.coracle.effects;
 
+import dev.coracle.RequestObserver;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +61,51 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         C forOlderLeader();
     }
 
+    /** A request that has a name for traces. For Coracle's own modules; applications do not need this interface. */
+    interface Named {
+        /** Returns the simple name of the application's class that this request carries. */
+        String className();
+    }
+
+    /**
+     * Thrown by a query that cannot run yet. The client retries the query until its timeout expires. For Coracle's own
+     * modules; applications do not need this class.
+     */
+    final class DeferredQueryException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        /** Creates an exception with the reason that the client reports if its timeout expires. */
+        public DeferredQueryException(String reason) {
+            super(reason, null, false, false);
+        }
+    }
+
+    /**
+     * The facilities of the member that runs the state machine. All methods may be called from any thread. For Coracle's
+     * own modules; applications do not need this interface.
+     */
+    interface Environment {
+        /** Returns the object that {@code RaftHostBuilder.attachment} has stored for the given class. */
+        <T> Optional<T> attachment(Class<T> type);
+
+        /** Returns the time of the member's monotonic clock, in nanoseconds. */
+        long nanoTime();
+
+        /** Returns a random ID that no member has returned before, not even before a restore. */
+        UUID uniqueId();
+
+        /** Returns an executor that runs each task on a thread that the member does not need, and queues no task. */
+        Executor blockingExecutor();
+
+        /** Requests that {@link #decide} be called soon if this member is the leader. Does not block. */
+        void wake();
+
+        /** Reports an attempt to {@link RequestObserver#onTaskAttempt}, and returns the attempt's trace or null. */
+        default RequestObserver.@Nullable Trace traceTask(String type, int attempt) {
+            return null;
+        }
+    }
+
     /**
      * A pending client request on the leader. The state machine must respond to it or refuse it before taking the next
      * call. For Coracle's own modules; applications do not need this interface.
@@ -83,6 +131,11 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
          * messages that the call would produce.
          */
         void refuseAsFull();
+
+        /** Rejects this call without changing any state. The client retries the call until its timeout expires. */
+        default void defer(String reason) {
+            refuseAsFull();
+        }
     }
 
     /**
@@ -189,10 +242,24 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * @param parked the number of failed or paused timers and messages, reported as {@link EffectsStatus#parked}
      * @param waitingMessages the number of received messages that have not run yet, reported as
      *     {@link EffectsStatus#waitingMessages}
+     * @param tasks the number of tasks that are waiting or running
+     * @param retryingTasks the number of those tasks that have failed at least once
      */
-    record StoredWork(long timers, long firstTimerMillis, long keys, long parked, long waitingMessages) {
+    record StoredWork(
+            long timers,
+            long firstTimerMillis,
+            long keys,
+            long parked,
+            long waitingMessages,
+            long tasks,
+            long retryingTasks) {
         /** The counts of a state machine that has no pending work. */
         public static final StoredWork NONE = new StoredWork(0, Long.MAX_VALUE, 0, 0, 0);
+
+        /** Creates the counts of a state machine that has no tasks. */
+        public StoredWork(long timers, long firstTimerMillis, long keys, long parked, long waitingMessages) {
+            this(timers, firstTimerMillis, keys, parked, waitingMessages, 0, 0);
+        }
     }
 
     /**
@@ -227,4 +294,18 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     default List<String> warnings() {
         return List.of();
     }
+
+    /**
+     * Supplies the member's facilities. Called once, before the state machine is used. For Coracle's own modules;
+     * applications do not need this method.
+     */
+    default void setEnvironment(Environment environment) {}
+
+    /**
+     * Called from any thread when this member becomes the leader, loses the leadership or stops. Must not block. For
+     * Coracle's own modules; applications do not need this method.
+     *
+     * @param term the term in which this member leads, or 0 if it does not lead
+     */
+    default void onLeadership(long term) {}
 }

@@ -28,6 +28,8 @@ import java.util.List;
  * @param parked the number of entity timers and messages that have failed or are paused
  * @param waitingMessages the number of received entity messages that have not run yet, including those queued behind a
  *     failed or paused message
+ * @param tasks the number of entity tasks that are waiting or running. Tasks that were given up count as parked instead
+ * @param retryingTasks the number of those tasks that have failed at least once
  */
 public record EffectsStatus(
         boolean active,
@@ -43,7 +45,9 @@ public record EffectsStatus(
         long refusedTimers,
         List<Gap> gaps,
         long parked,
-        long waitingMessages) {
+        long waitingMessages,
+        long tasks,
+        long retryingTasks) {
     /** Distinguishes a backlog of events from a backlog of messages. */
     public enum Kind {
         /** A backlog of events that are waiting to be published to a topic. */
@@ -72,6 +76,41 @@ public record EffectsStatus(
         backlogs = List.copyOf(backlogs);
         usage = List.copyOf(usage);
         gaps = List.copyOf(gaps);
+    }
+
+    /** Creates a status without tasks. */
+    public EffectsStatus(
+            boolean active,
+            boolean publishersHeld,
+            List<Backlog> backlogs,
+            long timers,
+            Duration overdue,
+            long keys,
+            long returned,
+            List<Usage> usage,
+            boolean copyHeld,
+            boolean recorded,
+            long refusedTimers,
+            List<Gap> gaps,
+            long parked,
+            long waitingMessages) {
+        this(
+                active,
+                publishersHeld,
+                backlogs,
+                timers,
+                overdue,
+                keys,
+                returned,
+                usage,
+                copyHeld,
+                recorded,
+                refusedTimers,
+                gaps,
+                parked,
+                waitingMessages,
+                0,
+                0);
     }
 
     /**

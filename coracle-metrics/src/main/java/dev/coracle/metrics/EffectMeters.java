@@ -96,6 +96,16 @@ final class EffectMeters {
                 "Timers and messages of entities that have failed or are paused.",
                 tags,
                 () -> sum(EffectsStatus::parked));
+        gauge(
+                "coracle.effects.tasks",
+                "Tasks of entities that are waiting or running.",
+                tags,
+                () -> sum(EffectsStatus::tasks));
+        gauge(
+                "coracle.effects.tasks.retrying",
+                "Tasks of entities that have failed and are retried.",
+                tags,
+                () -> sum(EffectsStatus::retryingTasks));
         gauge("coracle.effects.timers", "Pending timers.", tags, () -> sum(EffectsStatus::timers));
         gauge(
                 "coracle.effects.timers.overdue.seconds",

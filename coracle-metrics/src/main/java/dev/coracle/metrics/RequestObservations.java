@@ -57,6 +57,11 @@ public final class RequestObservations implements RequestObserver {
 
     @Override
     public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group) {
+        return onStart(kind, group, "");
+    }
+
+    @Override
+    public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group, String className) {
         if (reporter.getQueue().size() >= MAX_BACKLOG) {
             warnOnce("an observation handler is too slow, so some requests are not observed; export in batches", null);
             return null;
@@ -66,11 +71,43 @@ public final class RequestObservations implements RequestObserver {
             return null;
         }
         String name = kind.name().toLowerCase(Locale.ROOT);
+        if (!className.isEmpty()) {
+            observation.highCardinalityKeyValue("coracle.class", className);
+        }
         return new Running(observation
-                .contextualName("coracle " + name)
+                .contextualName(("coracle " + name + " " + className).strip())
                 .lowCardinalityKeyValue("coracle.kind", name)
                 .highCardinalityKeyValue("coracle.group", group)
                 .start());
+    }
+
+    @Override
+    public RequestObserver.@Nullable Trace onTaskAttempt(String group, String type, int attempt) {
+        Observation observation = Observation.createNotStarted("coracle.task", registry)
+                .contextualName("coracle task " + type)
+                .lowCardinalityKeyValue("coracle.task", type)
+                .highCardinalityKeyValue("coracle.group", group)
+                .highCardinalityKeyValue("coracle.attempt", Integer.toString(attempt))
+                .start();
+        // Make the observation current on the handler's thread, so that the handler's own calls become its children.
+        return new RunningTask(observation, observation.openScope());
+    }
+
+    private record RunningTask(Observation observation, Observation.Scope scope) implements RequestObserver.Trace {
+        @Override
+        public void onLeader(long id) {}
+
+        @Override
+        public void onRetry(String reason) {}
+
+        @Override
+        public void onEnd(String outcome) {
+            scope.close();
+            if (!outcome.equals(OK)) {
+                observation.error(new RequestFailedException(outcome));
+            }
+            observation.lowCardinalityKeyValue(OUTCOME, outcome).stop();
+        }
     }
 
     private void report(Runnable call) {

@@ -4,6 +4,7 @@ import dev.coracle.GroupType;
 import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.RequestObserver;
+import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityType;
 import java.util.List;
 import org.springframework.beans.factory.ObjectProvider;
@@ -13,6 +14,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.core.env.Environment;
@@ -33,12 +35,22 @@ class EntitiesAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(RaftHostAutoConfiguration.class)
-    EntityGroups coracleEntityGroups(List<EntityType<?>> types, RaftProperties properties) {
+    EntityBeanContainer coracleEntityBeanContainer(ConfigurableApplicationContext context) {
+        return new EntityBeanContainer(context);
+    }
+
+    @Bean
+    @ConditionalOnBean(RaftHostAutoConfiguration.class)
+    EntityGroups coracleEntityGroups(
+            List<EntityType<?>> types, RaftProperties properties, EntityBeanContainer container) {
         String accepted = properties.acceptCodecShape();
-        return new EntityGroups(types.stream()
-                .<GroupType<?, ?, ?>>map(type ->
-                        accepted == null ? type.groupType() : type.groupType().acceptCodecShape(accepted))
-                .toList());
+        return new EntityGroups(
+                types.stream()
+                        .<GroupType<?, ?, ?>>map(type -> accepted == null
+                                ? type.groupType()
+                                : type.groupType().acceptCodecShape(accepted))
+                        .toList(),
+                builder -> EntityHost.of(builder).container(container));
     }
 
     @Bean

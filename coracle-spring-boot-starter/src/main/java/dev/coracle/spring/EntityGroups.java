@@ -4,6 +4,7 @@ import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.core.env.Environment;
 
@@ -11,12 +12,12 @@ import org.springframework.core.env.Environment;
  * Holds the group types of the {@code EntityType} beans, for use by classes that must load without the
  * {@code coracle-entities} module.
  */
-record EntityGroups(List<GroupType<?, ?, ?>> types) {
+record EntityGroups(List<GroupType<?, ?, ?>> types, Consumer<RaftHostBuilder> serviceRegistration) {
     static final String TYPE_CLASS = "dev.coracle.entities.EntityType";
     static final String PROPERTY = HostProperties.PREFIX + ".entity-shards";
 
     static EntityGroups of(ObjectProvider<EntityGroups> bean) {
-        return bean.getIfAvailable(() -> new EntityGroups(List.of()));
+        return bean.getIfAvailable(() -> new EntityGroups(List.of(), builder -> {}));
     }
 
     List<String> names() {
@@ -31,6 +32,7 @@ record EntityGroups(List<GroupType<?, ?, ?>> types) {
      *     type's shards itself
      */
     void declare(RaftHostBuilder builder, Environment environment, boolean isCustomized) {
+        serviceRegistration.accept(builder);
         Map<String, Integer> shards = ShardCounts.read(environment, PROPERTY, "an EntityType", names());
         for (GroupType<?, ?, ?> type : types) {
             Integer count = shards.get(type.name());

@@ -46,5 +46,17 @@ class RequestObservationAutoConfiguration {
             RequestObserver observer = target;
             return observer == null ? null : observer.onStart(kind, group);
         }
+
+        @Override
+        public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group, String className) {
+            RequestObserver observer = target;
+            return observer == null ? null : observer.onStart(kind, group, className);
+        }
+
+        @Override
+        public RequestObserver.@Nullable Trace onTaskAttempt(String group, String type, int attempt) {
+            RequestObserver observer = target;
+            return observer == null ? null : observer.onTaskAttempt(group, type, attempt);
+        }
     }
 }

@@ -15,6 +15,8 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.services.DetachedEnvironment;
+import dev.coracle.entities.internal.services.HostServices;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import java.io.ByteArrayInputStream;
@@ -75,6 +77,7 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     private Instant now = Instant.ofEpochSecond(1_000_000);
 
     final List<Batch.Send> undelivered = new ArrayList<>();
+    final HostServices services = new HostServices();
     Directory directory = new Directory();
     InMemoryShard machine;
     int level = 9;
@@ -86,6 +89,7 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     String tryDeploy(EntityType<?> type) {
         InMemoryShard next = new InMemoryShard(type, type.name() + "/0");
         next.setSchemaStore(directory);
+        next.setEnvironment(new DetachedEnvironment(services, () -> now, Runnable::run, now));
         String problem = next.startProblem(level);
         if (!problem.isEmpty()) {
             return "does not start: " + problem;
@@ -104,6 +108,8 @@ final class RedeployableShard implements EntityShardRouter.Shard {
             return "does not lead: " + problem;
         }
         machine = next;
+        settle();
+        // Write the outcomes of the attempts that the last round has run.
         settle();
         return "";
     }

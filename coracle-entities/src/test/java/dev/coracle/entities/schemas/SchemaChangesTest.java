@@ -16,6 +16,7 @@ import dev.coracle.entities.EntityView;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.Query;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.RowKeys;
 import java.io.IOException;
@@ -298,6 +299,65 @@ class SchemaChangesTest {
         assertThat(shard.tryDeploy(again)).contains("The declaration for the table notes was deleted");
         migrate();
         assertThat(shard.deploy(again).of("ann").query(new One.Note()).join()).isEqualTo("none");
+    }
+
+    record Letter(String fax, int pages) {}
+
+    record Parcel(long pages, String address) {}
+
+    interface Tasks {
+        Task<One.Account, Letter> FAX = Task.of("fax", Letter.class);
+        Task<One.Account, Parcel> POST = Task.of("post", Parcel.class);
+
+        sealed interface Request {}
+
+        record Send() implements Request, Command<One.Account, Void> {
+            @Override
+            public Void run(Entity<One.Account> account) {
+                account.set(new One.Account(0, null));
+                account.start("statement", FAX, new Letter("555", 3));
+                return null;
+            }
+        }
+
+        EntityType<One.Account> BARE = EntityType.of("accounts", One.Account.class, Request.class);
+    }
+
+    @Test
+    void pendingTasksFollowTheRulesForSchemaChanges() throws IOException {
+        shard.machine = null;
+        shard.directory = new RedeployableShard.Directory();
+        Entities<One.Account> first = shard.deploy(Tasks.BARE.task(Tasks.FAX));
+        List.of("ann", "bob")
+                .forEach(key -> first.of(key).call(new Tasks.Send()).join());
+        List<String> rows = shard.machine.rows().stream()
+                .filter(row -> row.key()[0] != RowKeys.SCHEMAS)
+                .map(row -> HexFormat.of().formatHex(row.key()) + " "
+                        + HexFormat.of().formatHex(row.value()))
+                // The idempotency keys are random.
+                .map(row -> row.replaceFirst("25([36].){8}2d.{54}", "KEY"))
+                .toList();
+        assertThat(rows).isEqualTo(Files.readAllLines(Path.of("src/test/resources/tasks-9.txt")));
+        assertThat(shard.tryDeploy(Tasks.BARE.task(Tasks.POST))).contains(".renamedTask(NEW_TASK, \"fax\")");
+
+        EntityType<One.Account> renamed =
+                Tasks.BARE.task(Tasks.POST).renamedTask(Tasks.POST, "fax").renamedField(Parcel.class, "fax", "address");
+        shard.deploy(renamed);
+        assertThat(shard.tryDeploy(Tasks.BARE.task(Tasks.POST))).contains("was deleted");
+        assertThat(migrate().declarationsCanBeDeleted()).isTrue();
+        List<Parcel> inputs = new ArrayList<>();
+        shard.services.add(Tasks.POST, (parcel, attempt) -> {
+            inputs.add(parcel);
+            throw new IOException("closed");
+        });
+        shard.deploy(Tasks.BARE.task(Tasks.POST));
+        assertThat(inputs).containsExactly(new Parcel(3, "555"), new Parcel(3, "555"));
+        assertThat(shard.machine.storedWork().retryingTasks()).isEqualTo(2);
+
+        shard.deploy(Tasks.BARE.droppedTask("post"));
+        assertThat(shard.machine.warnings()).isEmpty();
+        migrate();
+        assertThat(shard.machine.storedWork().tasks()).isZero();
     }
 
     @Test

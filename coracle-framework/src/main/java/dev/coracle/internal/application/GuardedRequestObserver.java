@@ -4,6 +4,7 @@ import dev.coracle.RequestObserver;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,10 +21,24 @@ public final class GuardedRequestObserver implements RequestObserver {
 
     @Override
     public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group) {
+        return start(observer -> observer.onStart(kind, group));
+    }
+
+    @Override
+    public RequestObserver.@Nullable Trace onStart(RequestObserver.Kind kind, String group, String className) {
+        return start(observer -> observer.onStart(kind, group, className));
+    }
+
+    @Override
+    public RequestObserver.@Nullable Trace onTaskAttempt(String group, String type, int attempt) {
+        return start(observer -> observer.onTaskAttempt(group, type, attempt));
+    }
+
+    private RequestObserver.@Nullable Trace start(Function<RequestObserver, RequestObserver.@Nullable Trace> start) {
         try {
             return ApplicationCodeGuard.<RequestObserver, @Nullable Guarded>call(
                     observer -> {
-                        Trace trace = observer.onStart(kind, group);
+                        Trace trace = start.apply(observer);
                         return trace == null ? null : new Guarded(trace);
                     },
                     target);

@@ -176,8 +176,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         }
         long deadlineNanos = requests.deadline(timeout);
         RequestPromise<T> promise = requests.newPromise();
-        PendingRequestTracker.Request<T> pending =
-                reads ? requests.newRead(promise, bytes.length) : requests.newCommand(promise, bytes.length);
+        PendingRequestTracker.Request<T> pending = requests.newCall(promise, bytes.length, reads, request);
         if (pending.tryAdmit()) {
             new ResultMappingCall<>(
                             requests.route(),

@@ -217,6 +217,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             String text = "a query could not read the state: " + cause.getMessage();
             reply.failed(ReplyCallbacks.failure(Failure.Kind.STOPPED, text));
             node.fail(new StorageException(text, cause));
+        } else if (cause instanceof DecidingStateMachine.DeferredQueryException) {
+            reply.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, String.valueOf(cause.getMessage())));
         } else if (isOver) {
             // The deadline has passed or the member has stopped, which is probably why the state machine failed the
             // query. So report a timeout or shutdown, not a refusal.

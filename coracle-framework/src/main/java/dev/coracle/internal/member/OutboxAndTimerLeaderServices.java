@@ -155,6 +155,7 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
                         tracker,
                         proposals,
                         worker,
+                        resources.threads.taskHandlers(),
                         resources.lifecycle::fail);
         clocks = new ClockSkewMonitor(
                 proposals,

@@ -162,6 +162,16 @@ public final class PendingRequestTracker {
                 traces.start(RequestObserver.Kind.COMMAND));
     }
 
+    /** Creates the record of a call to a {@code DecidingStateMachine}, whose trace names the request's class. */
+    public <T extends @Nullable Object> Request<T> newCall(
+            RequestPromise<T> promise, int bytes, boolean isRead, Object request) {
+        return new Request<>(
+                promise,
+                REQUEST_OVERHEAD_BYTES + bytes,
+                isRead ? countFailedRead : countFailedCommand,
+                traces.start(isRead ? RequestObserver.Kind.QUERY : RequestObserver.Kind.COMMAND, request));
+    }
+
     public RaftException exception(Failure failure) {
         return exception(failure, false);
     }

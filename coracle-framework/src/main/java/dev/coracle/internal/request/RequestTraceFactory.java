@@ -2,6 +2,7 @@ package dev.coracle.internal.request;
 
 import dev.coracle.Member;
 import dev.coracle.RequestObserver;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.base.ClusterKindMatcher;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
@@ -55,9 +56,19 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
 
     @Nullable
     Started start(RequestObserver.Kind kind) {
-        RequestObserver.Trace trace = observer == null
-                ? null
-                : observer.onStart(kind, group.isEmpty() ? ClusterKindMatcher.APPLICATION : group);
+        return start(kind, null);
+    }
+
+    /** Starts a trace that names the class of the given request, if the request has such a name. */
+    @Nullable
+    Started start(RequestObserver.Kind kind, @Nullable Object request) {
+        if (observer == null) {
+            return null;
+        }
+        String target = group.isEmpty() ? ClusterKindMatcher.APPLICATION : group;
+        RequestObserver.Trace trace = request instanceof DecidingStateMachine.Named named
+                ? observer.onStart(kind, target, named.className())
+                : observer.onStart(kind, target);
         return trace == null ? null : new Started(trace, !group.isEmpty());
     }
 }

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -94,6 +95,12 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     /** The ID of a codec schema that is accepted despite incompatible changes, or null. */
     public @Nullable String acceptCodecShape;
+
+    /** The objects that other modules have attached to a host's builder, by class. */
+    public Map<Class<?>, Object> attachments = Map.of();
+
+    /** The random number from which a {@code DecidingStateMachine} counts its unique IDs. Set at each start. */
+    public UUID firstUniqueId = new UUID(0, 0);
 
     /** Maps a {@code RaftBuilder} method name to the setting's name in error messages. */
     public UnaryOperator<String> names = UnaryOperator.identity();
@@ -279,6 +286,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         replica.repeatLostQueries = host.repeatLostQueries;
         replica.storageObserver = host.storageObserver;
         replica.publishers = host.publishers;
+        replica.attachments = host.attachments;
         replica.requestObserver = requestObserverOr(host.requestObserver);
         replica.keepKeys = keepKeysGiven ? keepKeys : host.keepKeys;
         return replica;

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +34,10 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
     private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
 
     private static final Executor STEPS = new CallbackPool("coracle-step", POOL_THREADS, WATCHER);
+
+    /** The threads of task handlers. The number of threads is limited by the callers, for each type of task. */
+    private static final Executor TASK_HANDLERS = new ThreadPoolExecutor(
+            0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), DaemonThreads.shared("coracle-task"));
 
     private final @Nullable ClassLoader loader;
     private final Executor dependents;
@@ -155,6 +160,11 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
                 DaemonThreads.shared("coracle-publisher-" + topic));
         pool.allowCoreThreadTimeOut(true);
         return withLoader(pool, loader);
+    }
+
+    @Override
+    public Executor taskHandlers() {
+        return withLoader(TASK_HANDLERS, loader);
     }
 
     @Override

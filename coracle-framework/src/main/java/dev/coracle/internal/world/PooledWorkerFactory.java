@@ -145,6 +145,11 @@ final class PooledWorkerFactory implements World.Pools {
         }
 
         @Override
+        public Executor taskHandlers() {
+            return unshared.taskHandlers();
+        }
+
+        @Override
         public Executor publishers(String topic) {
             return publishersByTopic.computeIfAbsent(topic, absent -> unshared.newPublishers(topic, PUBLISHER_THREADS));
         }

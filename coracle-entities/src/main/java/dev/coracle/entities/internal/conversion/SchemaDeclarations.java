@@ -16,10 +16,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param annotations each adds one declaration to a type, if the declaration concerns that type
  * @param formerTables maps a table's former name to its current name, or to the empty string if the table is dropped
+ * @param formerTasks maps a task type's former name to its current name, or to the empty string if the type is dropped
  */
 public record SchemaDeclarations(
-        List<Consumer<ValueType>> annotations, Map<String, String> formerTables, List<Migration> migrations) {
-    public static final SchemaDeclarations NONE = new SchemaDeclarations(List.of(), Map.of(), List.of());
+        List<Consumer<ValueType>> annotations,
+        Map<String, String> formerTables,
+        Map<String, String> formerTasks,
+        List<Migration> migrations) {
+    public static final SchemaDeclarations NONE = new SchemaDeclarations(List.of(), Map.of(), Map.of(), List.of());
 
     /** A function that converts the values of a former class. */
     public record Migration(Class<?> source, Class<?> target, Function<Object, ?> function) {}
@@ -69,7 +73,14 @@ public record SchemaDeclarations(
     public SchemaDeclarations formerTable(String formerName, String name) {
         Map<String, String> all = new TreeMap<>(formerTables);
         all.put(formerName, name);
-        return new SchemaDeclarations(annotations, all, migrations);
+        return new SchemaDeclarations(annotations, all, formerTasks, migrations);
+    }
+
+    /** Declares the former name of a task type. If {@code name} is empty, the type's tasks are dropped. */
+    public SchemaDeclarations formerTask(String formerName, String name) {
+        Map<String, String> all = new TreeMap<>(formerTasks);
+        all.put(formerName, name);
+        return new SchemaDeclarations(annotations, formerTables, all, migrations);
     }
 
     public SchemaDeclarations migration(Migration migration) {
@@ -80,11 +91,12 @@ public record SchemaDeclarations(
                     "migrate: " + source.name + " and " + target.name
                             + " have the same fields, so their values cannot be told apart; rename the field whose meaning changes");
         }
-        return new SchemaDeclarations(annotations, formerTables, append(migrations, migration)).with(type -> {
-            if (!source.isScalar() && type.name.equals(target.name) && type.hasSameStructure(target)) {
-                type.migratedFrom.add(source.signature());
-            }
-        });
+        return new SchemaDeclarations(annotations, formerTables, formerTasks, append(migrations, migration))
+                .with(type -> {
+                    if (!source.isScalar() && type.name.equals(target.name) && type.hasSameStructure(target)) {
+                        type.migratedFrom.add(source.signature());
+                    }
+                });
     }
 
     /** Returns the type of a codec's values, with these declarations added. */
@@ -111,7 +123,7 @@ public record SchemaDeclarations(
     }
 
     private SchemaDeclarations with(Consumer<ValueType> annotation) {
-        return new SchemaDeclarations(append(annotations, annotation), formerTables, migrations);
+        return new SchemaDeclarations(append(annotations, annotation), formerTables, formerTasks, migrations);
     }
 
     private static void addFormerName(ValueType type, String name, String formerName) {

@@ -41,7 +41,7 @@ public sealed interface Input
     /** A request to run a command on an entity, with an optional idempotency key. */
     record Call(
             String key, byte[] command, int shape, @Nullable String requestKey, long schema)
-            implements Input, Versioned {
+            implements Input, Versioned, DecidingStateMachine.Named {
         public Call {
             EntityStringValidator.entityKey(key);
             Objects.requireNonNull(command, "command");
@@ -54,10 +54,16 @@ public sealed interface Input
         public Input forOlderLeader() {
             return new Call(key, new TaggedValue(command).value(), shape, requestKey, 0);
         }
+
+        @Override
+        public String className() {
+            return new TaggedValue(command).className();
+        }
     }
 
     /** A request to run a query on an entity. */
-    record Ask(String key, byte[] query, int shape, long schema) implements Input, Versioned {
+    record Ask(String key, byte[] query, int shape, long schema)
+            implements Input, Versioned, DecidingStateMachine.Named {
         public Ask {
             EntityStringValidator.entityKey(key);
             Objects.requireNonNull(query, "query");
@@ -66,6 +72,11 @@ public sealed interface Input
         @Override
         public Input forOlderLeader() {
             return new Ask(key, new TaggedValue(query).value(), shape, 0);
+        }
+
+        @Override
+        public String className() {
+            return new TaggedValue(query).className();
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.format;
 
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +27,21 @@ public record Progress(
         Cursor chores,
         @Nullable Mark mark,
         Counts counts,
-        List<Suspicion> suspicions) {
+        List<Suspicion> suspicions,
+        Map<String, TaskCounts> tasks) {
     public static final Progress NONE = new Progress(
-            0, 0, 0, 0, Cursor.END, Cursor.END, Cursor.END, Cursor.END, null, new Counts(0, 0, 0, 0), List.of());
+            0,
+            0,
+            0,
+            0,
+            Cursor.END,
+            Cursor.END,
+            Cursor.END,
+            Cursor.END,
+            null,
+            new Counts(0, 0, 0, 0),
+            List.of(),
+            Map.of());
 
     /**
      * The maximum number of an entity's blocked messages whose sizes are added to {@code takenBytes}. Messages are
@@ -94,4 +107,11 @@ public record Progress(
             return isPause() && endedLeaders < PAUSED_BY_OPERATOR;
         }
     }
+
+    /**
+     * The numbers of one type's tasks that are not parked. Only batches of level 9 have such counts.
+     *
+     * @param retrying the number of queued tasks that have failed at least once
+     */
+    public record TaskCounts(long queued, long retrying) {}
 }

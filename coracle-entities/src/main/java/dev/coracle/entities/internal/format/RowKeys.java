@@ -24,6 +24,10 @@ public final class RowKeys {
     public static final byte RETRIES = 'P';
     public static final byte LINES = 'L';
     public static final byte CHORES = 'C';
+    public static final byte TASK_QUEUES = 'Q';
+
+    /** The name of the table that holds an entity's tasks. No table of an application can have this name. */
+    private static final String TASKS = "#";
 
     private static final int ENTITY_OFFSET = 1 + Short.BYTES;
 
@@ -81,6 +85,29 @@ public final class RowKeys {
     /** Returns the key prefix of an entity's timers, which are stored as a table with an empty name. */
     public static byte[] timers(String entity, long incarnation) {
         return table(entity, incarnation, "");
+    }
+
+    /** Returns the key prefix of an entity's tasks. */
+    public static byte[] tasks(String entity, long incarnation) {
+        return table(entity, incarnation, TASKS);
+    }
+
+    /** Returns the key prefix of a task type's queue of first attempts or of retries. */
+    public static byte[] taskQueue(String type, boolean isRetry) {
+        return with(all(TASK_QUEUES), type + '\0' + (isRetry ? 'r' : 'f'));
+    }
+
+    /** Returns the key of the timer that runs the command that the task with the given row has returned. */
+    public static byte[] resultTimerOf(byte[] task) {
+        return with(timers(entityOf(task), numberOf(task)), StoredTask.resultTimer(nameOfTask(task)));
+    }
+
+    public static boolean isTask(byte[] owned) {
+        return owned[entityEnd(owned) + Long.BYTES] == TASKS.charAt(0);
+    }
+
+    public static String nameOfTask(byte[] row) {
+        return textAt(row, entityEnd(row) + Long.BYTES + TASKS.length() + 1);
     }
 
     public static byte[] parked(WorkId id) {

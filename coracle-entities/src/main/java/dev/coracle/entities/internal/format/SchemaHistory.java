@@ -23,12 +23,13 @@ public record SchemaHistory(
     public static final Codec<SchemaHistory> CODEC = Codec.records(SchemaHistory.class);
     public static final SchemaHistory NONE = new SchemaHistory(0, false, List.of(), List.of(), List.of(), Map.of());
 
-    // The roles of values. All except the first are followed by the name of a class or by a table's name in row keys.
+    // The roles of values. All except the first are followed by the name of a class, table or task type.
     public static final String STATE = "state";
     public static final String REQUEST = "request ";
     public static final String RESULT = "result of ";
     public static final String ROW = "row of ";
     public static final String KEY = "key of ";
+    public static final String TASK = "task ";
 
     /**
      * One schema of one role.

@@ -43,6 +43,12 @@ public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, 
                         : Math.max(0, progress.timers().timeMillis()),
                 counts.keys(),
                 progress.parked(),
-                received - counts.taken() + counts.inLines());
+                received - counts.taken() + counts.inLines(),
+                progress.tasks().values().stream()
+                        .mapToLong(Progress.TaskCounts::queued)
+                        .sum(),
+                progress.tasks().values().stream()
+                        .mapToLong(Progress.TaskCounts::retrying)
+                        .sum());
     }
 }

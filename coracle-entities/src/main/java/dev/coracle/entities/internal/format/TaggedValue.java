@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.format;
 
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -64,6 +65,18 @@ public record TaggedValue(byte[] bytes) {
     public byte[] value() {
         int start = tagBytes();
         return start == 0 ? bytes : Arrays.copyOfRange(bytes, start, bytes.length);
+    }
+
+    /**
+     * Returns the simple class name of a request, or the empty string if the name exceeds 126 bytes or is corrupt. The name
+     * is read directly from the start of the encoding, because decoding the request would run the application's
+     * constructors.
+     */
+    public String className() {
+        int start = tagBytes();
+        return start < bytes.length && bytes[start] > 0 && bytes[start] <= bytes.length - start
+                ? new String(bytes, start + 1, bytes[start] - 1, StandardCharsets.UTF_8)
+                : "";
     }
 
     /** Returns the size of the tag, or 0 if the value has no tag. */

@@ -16,6 +16,7 @@ import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
@@ -29,6 +30,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles {@link EntityAdmin} requests on a shard's leader. The requests see the uncommitted changes of the batch of
@@ -88,11 +91,13 @@ record EntityAdminHandler(
         if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
             return levelTooLow("pausing", "would ignore the pause");
         }
-        List<String> known = schemas.type.requests().commandClasses();
+        List<String> known = Stream.concat(
+                        schemas.type.requests().commandClasses().stream(), schemas.own.taskInputs.keySet().stream())
+                .toList();
         if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
             return Answer.of(Problem.refused(
                     "unknown-class",
-                    "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command of "
+                    "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command or task of "
                             + schemas.type.name() + "; use one of " + known));
         }
         paused.pause(commandClass, Progress.Suspicion.PAUSED_BY_OPERATOR);
@@ -110,7 +115,23 @@ record EntityAdminHandler(
         return new Answer(Input.ListPaused.CLASSES.encode(paused.inThisShard()), null, null);
     }
 
+    /** Returns the row key of the task that has the given parked row, or null if that row does not belong to a task. */
+    private byte @Nullable [] taskRowOf(WorkId id) {
+        RowValueFormats.Parked work = batch.parking.get(id);
+        byte[] row = work == null ? null : work.timerRow();
+        return row != null && RowKeys.isTask(row) ? row : null;
+    }
+
     private Answer unpark(Input.Unpark request) {
+        byte[] taskRow = taskRowOf(request.id());
+        if (taskRow != null) {
+            StoredTask task = Objects.requireNonNull(batch.tasks.get(taskRow));
+            batch.tasks.remove(taskRow);
+            if (!request.discards()) {
+                batch.tasks.put(taskRow, task.restarted(batch.nowMillis));
+            }
+            return new Answer(new byte[] {1}, null, null);
+        }
         TimerOrMessageJob job = jobs.at(RowKeys.parked(request.id()));
         if (job == null) {
             return Answer.EMPTY;
@@ -160,7 +181,28 @@ record EntityAdminHandler(
         return new Page<>(found.subList(0, Math.min(found.size(), MAX_LISTED)), found.size() > MAX_LISTED);
     }
 
+    private ParkedWork describeTask(WorkId id, byte[] taskRow) {
+        StoredTask task = Objects.requireNonNull(batch.tasks.get(taskRow));
+        return new ParkedWork(
+                id.toString(),
+                id.key(),
+                ParkedWork.Kind.TIMER,
+                RowKeys.nameOfTask(taskRow),
+                print(input -> schemas.decodeTaskInput(task), task.input(), MAX_COMMAND_CHARS),
+                task.reason(),
+                task.failures(),
+                0,
+                Instant.ofEpochMilli(task.startedMillis()),
+                ParkedWork.WHEN_RESUMED,
+                0,
+                Optional.of(task.type()));
+    }
+
     private ParkedWork describe(byte[] row, byte[] value) {
+        byte[] taskRow = taskRowOf(RowKeys.workIdOf(row));
+        if (taskRow != null) {
+            return describeTask(RowKeys.workIdOf(row), taskRow);
+        }
         TimerOrMessageJob job = jobs.parked(row, value);
         RowValueFormats.Parked work = Objects.requireNonNull(job.parked());
         RowValueFormats.Failures failures = work.failures();

@@ -35,6 +35,9 @@ final class EntityCallRunner {
 
     long answerBytes;
 
+    /** Why the current call must be retried later, or null. */
+    private @Nullable String deferral;
+
     EntityCallRunner(
             DecidingStateMachine.Turn<Input, Answer> turn,
             UncommittedBatchState batch,
@@ -59,7 +62,10 @@ final class EntityCallRunner {
                 : call.isAdministration()
                         ? admin.answer(call.request(), turn)
                         : EntityQueryHandler.misdirected(call.request());
-        if (answer == null) {
+        if (deferral != null) {
+            call.defer(deferral);
+            deferral = null;
+        } else if (answer == null) {
             call.refuseAsFull();
         } else {
             call.answer(answer);
@@ -92,6 +98,10 @@ final class EntityCallRunner {
                 new EntityHandlerRunner.Order(
                         call.key(), call.command(), true, row != null, null, turn::requiredApplicationVersion),
                 draft);
+        if (draft.scope.awaitedService() != null) {
+            deferral = String.valueOf(outcome.problem());
+            return null;
+        }
         Answer answer = outcome.problem() == null ? respond(call, outcome.value()) : outcome;
         if (answer.problem() == null) {
             if (!OutboxCapacityChecker.exists(draft.outgoing(), false, turn)) {

@@ -2,13 +2,15 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.services.HostServices;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
 /**
  * Remembers how far a leader has skipped ahead in its queues of timers and messages, so that it does not examine the
- * skipped items again in every batch. An item is skipped if it is paused, or if the shard has no capacity for its
+ * skipped items again in every batch. An item is skipped if it is paused, if it waits for a service, or if the shard has no capacity for its
  * output. The positions are reset when a skipped item may have become runnable.
  */
 final class JobQueueScanCursors {
@@ -26,6 +28,10 @@ final class JobQueueScanCursors {
     }
 
     private final Map<TimerOrMessageJob.Lane, Progress.Cursor> positions = new EnumMap<>(TimerOrMessageJob.Lane.class);
+
+    /** The services that skipped timers and messages are waiting for. */
+    final Set<Class<?>> awaitedServices = new HashSet<>();
+
     private Set<String> paused = Set.of();
     private Full full = Full.NOTHING;
     private long fullSinceMillis;
@@ -43,9 +49,17 @@ final class JobQueueScanCursors {
      */
     long proposedBasis = -1;
 
-    void restore(TimerAndMessageQueue jobs, long basis, Set<String> pausedNow, DecidingStateMachine.Turn<?, ?> turn) {
+    void restore(
+            TimerAndMessageQueue jobs,
+            long basis,
+            Set<String> pausedNow,
+            HostServices services,
+            DecidingStateMachine.Turn<?, ?> turn) {
         Full fullNow = turn.roomBytes() == 0 ? Full.BACKLOG : turn.hasReceivedTooMuch() ? Full.INBOX : Full.NOTHING;
-        if (basis == proposedBasis || !pausedNow.equals(paused) || (isOutage && fullNow != full)) {
+        if (awaitedServices.removeIf(services::isReady)
+                || basis == proposedBasis
+                || !pausedNow.equals(paused)
+                || (isOutage && fullNow != full)) {
             positions.clear();
         }
         long nowMillis = turn.now().toEpochMilli();

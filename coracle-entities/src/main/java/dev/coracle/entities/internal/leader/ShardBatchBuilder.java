@@ -9,6 +9,7 @@ import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.services.HostServices;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,6 +45,8 @@ public final class ShardBatchBuilder {
     private final SchemaRecorder recorder;
     private final String group;
     private final EntityHandlerRunner<?> rules;
+    private final HostServices services;
+    private final ShardTaskRunner tasks;
     private final RowSource applied;
     private final PoisonJobCoordinator neighbours;
     private @Nullable PoisonJobSuspectTracker suspects;
@@ -56,12 +59,16 @@ public final class ShardBatchBuilder {
             ShardSchemas schemas,
             String group,
             EntityHandlerRunner<?> rules,
+            HostServices services,
+            ShardTaskRunner tasks,
             RowSource applied,
             PoisonJobCoordinator neighbours) {
         this.schemas = schemas;
         recorder = new SchemaRecorder(schemas, group);
         this.group = group;
         this.rules = rules;
+        this.services = services;
+        this.tasks = tasks;
         this.applied = applied;
         this.neighbours = neighbours;
     }
@@ -78,16 +85,19 @@ public final class ShardBatchBuilder {
         PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group), schemas.own);
         EntityCallRunner calls = new EntityCallRunner(
                 turn, batch, rules, new EntityAdminHandler(schemas, group, batch, queue, rules, paused), schemas);
-        List<BooleanSupplier> sources = new ArrayList<>(List.of(calls::step, batch.chores::step));
+        List<BooleanSupplier> sources = new ArrayList<>(List.of(
+                calls::step,
+                batch.chores::step,
+                tasks.begin(batch, head.progress().tasks(), paused.names, turn)));
         long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
         if (!turn.isHeld()) {
             if (suspects == null || suspects.term != turn.term()) {
                 suspects = new PoisonJobSuspectTracker(turn.term(), head, batch.nowMillis);
                 positions = new JobQueueScanCursors();
             }
-            positions.restore(queue, head.basis(), paused.names, turn);
+            positions.restore(queue, head.basis(), paused.names, services, turn);
             TimerAndMessageRunner jobs =
-                    new TimerAndMessageRunner(turn, batch, queue, rules, suspects, paused, positions.isOutage);
+                    new TimerAndMessageRunner(turn, batch, queue, rules, suspects, paused, positions);
             if (jobs.resolveMark()) {
                 sources.clear();
             } else if (!addJobs(jobs, sources)) {
@@ -111,9 +121,14 @@ public final class ShardBatchBuilder {
         // batch, which continues after the skipped items.
         if (calls.hasAnswered || queue.hasSkipped || batch.hasChanges()) {
             positions.proposedBasis = head.basis();
-            return Optional.of(batch.toBatch());
+            Batch next = batch.toBatch();
+            tasks.onProposed(next);
+            return Optional.of(next);
         }
-        wakeMillis = Math.min(wakeMillis, batch.nextDueMillis());
+        if (!positions.awaitedServices.isEmpty()) {
+            wakeMillis = Math.min(wakeMillis, batch.nowMillis + HOLD_MILLIS);
+        }
+        wakeMillis = Math.min(wakeMillis, Math.min(batch.nextDueMillis(), tasks.wakeMillis()));
         if (wakeMillis < RowValueFormats.Parked.PAUSED_MILLIS) {
             turn.wakeAt(Instant.ofEpochMilli(wakeMillis));
         }

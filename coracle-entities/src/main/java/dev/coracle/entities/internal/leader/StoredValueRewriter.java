@@ -11,10 +11,12 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
+import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.RecordedSchemas;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.schema.VersionedCodec;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.ArrayList;
@@ -22,12 +24,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs one step of a migration, which rewrites a shard's states, table rows and timers in the current schemas. The
+ * Performs one step of a migration, which rewrites a shard's states, table rows, timers and tasks in the current schemas. The
  * last step retires the schemas that no value has any more.
  *
  * <p>Stored results and waiting messages are not rewritten, because they disappear by themselves. Their schemas stay
@@ -110,9 +112,17 @@ final class StoredValueRewriter {
                         SchemaHistory.STATE,
                         schemas.own.state.schema,
                         () -> schemas.encode(schemas.own.state, schemas.decodeState(state.value())),
-                        next -> RowValueFormats.STATE.encode(new RowValueFormats.State(state.incarnation(), next)));
+                        next -> batch.rows.put(
+                                row,
+                                RowValueFormats.STATE.encode(new RowValueFormats.State(state.incarnation(), next))));
             }
-            case RowKeys.OWNED -> visitOwned(row, value);
+            case RowKeys.OWNED -> {
+                if (RowKeys.isTask(row)) {
+                    visitTask(row, StoredTask.CODEC.decode(value));
+                } else {
+                    visitOwned(row, value);
+                }
+            }
             case RowKeys.KEPT -> {
                 RowValueFormats.Kept kept = RowValueFormats.KEPT.decode(value);
                 if (kept.refusal() == null) {
@@ -123,6 +133,28 @@ final class StoredValueRewriter {
                 noteMessage(RowValueFormats.PARKED.decode(value).letter());
             default -> noteMessage(RowValueFormats.LETTER.decode(value));
         }
+    }
+
+    private void visitTask(byte[] row, StoredTask task) {
+        if (schemas.own.dropsTask(task.type())) {
+            batch.tasks.remove(row);
+            rewritten++;
+            return;
+        }
+        TaskDefinition<?, ?> type = schemas.own.taskNamed(task.type());
+        VersionedCodec input = schemas.own.inputOfTask(task.type());
+        String role = SchemaHistory.TASK + task.type();
+        if (type == null || input == null) {
+            onFailure(row, task.input(), role, "this version does not have the task type");
+            return;
+        }
+        rewrite(
+                row,
+                task.input(),
+                role,
+                type.name().equals(task.type()) ? input.schema : null,
+                () -> schemas.encode(input, schemas.decodeTaskInput(task)),
+                next -> batch.tasks.put(row, task.withInput(type.name(), next)));
     }
 
     private void visitOwned(byte[] row, byte[] value) {
@@ -136,8 +168,10 @@ final class StoredValueRewriter {
                     role,
                     command == null ? null : command.schema(),
                     () -> schemas.encodeTimer(schemas.decodeRequest(timer.command())),
-                    next -> RowValueFormats.TIMER.encode(
-                            new RowValueFormats.Timer(timer.timeMillis(), timer.id(), next)));
+                    next -> batch.rows.put(
+                            row,
+                            RowValueFormats.TIMER.encode(
+                                    new RowValueFormats.Timer(timer.timeMillis(), timer.id(), next))));
             return;
         }
         String stored = RowKeys.tableOf(row);
@@ -150,7 +184,7 @@ final class StoredValueRewriter {
                     SchemaHistory.ROW + stored,
                     rows.schema,
                     () -> schemas.encode(rows, schemas.decodeRow(table, value)),
-                    next -> next);
+                    next -> batch.rows.put(row, next));
         } else if (recorded.dropsTable(stored)) {
             batch.rows.delete(row);
             rewritten++;
@@ -163,7 +197,7 @@ final class StoredValueRewriter {
      * Rewrites a row unless its value already has the current schema.
      *
      * @param conversion returns the value in the current schema. It runs the application's code, and may throw anything
-     * @param toRow wraps the converted value in the row's format
+     * @param store adds the row with the converted value to the batch
      */
     private void rewrite(
             byte[] row,
@@ -171,7 +205,7 @@ final class StoredValueRewriter {
             String role,
             @Nullable ValueSchema current,
             Supplier<byte[]> conversion,
-            UnaryOperator<byte[]> toRow) {
+            Consumer<byte[]> store) {
         if (current != null && new TaggedValue(value).schemaId() == current.id) {
             return;
         }
@@ -185,7 +219,7 @@ final class StoredValueRewriter {
         if (converted.length > Batch.MAX_COMMAND_BYTES + TaggedValue.ID_TAG_BYTES) {
             onFailure(row, value, role, "the converted value has " + converted.length + " bytes, which is too large");
         } else {
-            batch.rows.put(row, toRow.apply(converted));
+            store.accept(converted);
             rewritten++;
         }
     }

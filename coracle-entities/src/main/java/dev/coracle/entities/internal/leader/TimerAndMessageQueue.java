@@ -37,6 +37,11 @@ final class TimerAndMessageQueue {
         this.batch = batch;
     }
 
+    /** Returns the delay before the next attempt at work that has just failed, and had failed that often before. */
+    static long backoffMillis(int earlierFailures) {
+        return Math.min(1000L << Math.min(earlierFailures, 20), MAX_BACKOFF_MILLIS);
+    }
+
     DueTimeIndex indexOf(TimerOrMessageJob.Lane lane) {
         return switch (lane) {
             case LINES -> batch.lineIndex;
@@ -129,7 +134,7 @@ final class TimerAndMessageQueue {
         RowValueFormats.Failures before = failuresOf(job);
         put(
                 job,
-                batch.nowMillis + Math.min(1000L << Math.min(before.attempts(), 20), MAX_BACKOFF_MILLIS),
+                batch.nowMillis + backoffMillis(before.attempts()),
                 new RowValueFormats.Failures(before.sinceMillis(), before.attempts() + 1, 0, reason));
     }
 

@@ -8,6 +8,7 @@ import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,16 @@ record TimerAndMessageRunner(
         EntityHandlerRunner<?> rules,
         PoisonJobSuspectTracker suspects,
         PausedCommandClasses paused,
-        boolean isOutage) {
+        JobQueueScanCursors cursors) {
+    /** The outcome of trying to run a timer or message. */
+    private enum Outcome {
+        FINISHED,
+        /** The shard has no capacity for the job's events and messages. */
+        NO_CAPACITY,
+        /** The job needs a service that the host is still creating. */
+        AWAITS_SERVICE
+    }
+
     /**
      * Handles the crash marker. Before a leader runs a timer or message that might crash it, the leader records that
      * item in the marker. If this leader wrote the marker, this method runs the item. If an earlier leader wrote it,
@@ -48,10 +58,10 @@ record TimerAndMessageRunner(
         if (job.dueMillis() > batch.nowMillis || paused.includes(job)) {
             return false;
         }
-        boolean isFinished = maybeRun(job);
+        boolean isFinished = maybeRun(job) == Outcome.FINISHED;
         suspects.onReturned(job, isFinished);
         if (job.isSuspect() && !isFinished) {
-            jobs.park(job, "the shard had no capacity for its events or messages");
+            jobs.park(job, "the shard had no capacity for its events or messages, or a service was not ready");
         }
         if (job.isSuspect() && job.isForced()) {
             paused.endAutomaticPause(job.commandClass());
@@ -106,12 +116,24 @@ record TimerAndMessageRunner(
         } else if (suspects.needsMark(job)) {
             mark(job);
             return false;
-        } else if (!maybeRun(job)) {
-            // The job could not run. If it is a message in the inbox, never skip it. The message must stay in the
-            // inbox, because a full inbox is what slows the senders down.
-            if (!isOutage || lane == TimerOrMessageJob.Lane.INBOX) {
-                return false;
-            }
+        } else {
+            return runOrSkip(job, lane);
+        }
+        return true;
+    }
+
+    /** Runs a job, or passes over it if it cannot run. Returns false if the job holds up its queue. */
+    private boolean runOrSkip(TimerOrMessageJob job, TimerOrMessageJob.Lane lane) {
+        Outcome outcome = maybeRun(job);
+        boolean isInInbox = lane == TimerOrMessageJob.Lane.INBOX;
+        // A message that lacks capacity must stay in the inbox, because a full inbox is what slows the senders down.
+        if (outcome == Outcome.NO_CAPACITY && (isInInbox || !cursors.isOutage)) {
+            return false;
+        }
+        if (outcome != Outcome.FINISHED && isInInbox) {
+            jobs.remove(job);
+            batch.lines.setAside(Objects.requireNonNull(job.letter()));
+        } else if (outcome != Outcome.FINISHED) {
             jobs.skipFirst(lane);
         }
         return true;
@@ -137,11 +159,7 @@ record TimerAndMessageRunner(
         return timerRow != null && !batch.timers.hasOwner(timerRow);
     }
 
-    /**
-     * Runs a timer or message. Returns false if it remains pending, because the shard has no capacity for the events
-     * and messages that it produces.
-     */
-    private boolean maybeRun(TimerOrMessageJob job) {
+    private Outcome maybeRun(TimerOrMessageJob job) {
         CommandChangeBuffer draft = new CommandChangeBuffer(batch);
         Problem problem = rules.run(
                         new EntityHandlerRunner.Order(
@@ -153,21 +171,26 @@ record TimerAndMessageRunner(
                                 turn::requiredApplicationVersion),
                         draft)
                 .problem();
+        Class<?> service = draft.scope.awaitedService();
+        if (service != null) {
+            cursors.awaitedServices.add(service);
+            return Outcome.AWAITS_SERVICE;
+        }
         if (problem == null && !MessageFanOutLimit.maybeExtend(job, draft.outgoing(), batch)) {
             jobs.park(job, MessageFanOutLimit.TOO_MANY);
         } else if (problem == null) {
             if (!OutboxCapacityChecker.exists(draft.outgoing(), job.letter() != null, turn)) {
-                return false;
+                return Outcome.NO_CAPACITY;
             }
             // Remove the job first, because a timer may schedule another timer with the same name.
             jobs.remove(job);
             draft.commit();
         } else if (problem.isRefusal() && job.refundReason() == null) {
-            return maybeRefuse(job, problem);
+            return maybeRefuse(job, problem) ? Outcome.FINISHED : Outcome.NO_CAPACITY;
         } else {
             jobs.park(job, problem.toString());
         }
-        return true;
+        return Outcome.FINISHED;
     }
 
     private boolean maybeRefuse(TimerOrMessageJob job, Problem reason) {

@@ -11,6 +11,8 @@ import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.services.DetachedEnvironment;
+import dev.coracle.entities.internal.services.HostServices;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,8 +36,11 @@ import org.jspecify.annotations.Nullable;
 public final class InProcessTestShards {
     private static final int MAX_ROUNDS = 100_000;
 
+    public final HostServices services = new HostServices();
+
     private final Map<String, LocalShard> shards = new LinkedHashMap<>();
     private final Queue<Runnable> deliveries = new ArrayDeque<>();
+    private final Queue<Runnable> taskAttempts = new ArrayDeque<>();
     private final List<Batch.Emit> events = new ArrayList<>();
     private Instant now;
     private int version;
@@ -95,7 +100,7 @@ public final class InProcessTestShards {
         }
     }
 
-    private void settle() {
+    public void settle() {
         for (int round = 0; round < MAX_ROUNDS; round++) {
             while (!holding && !deliveries.isEmpty()) {
                 deliveries.remove().run();
@@ -103,6 +108,10 @@ public final class InProcessTestShards {
             boolean changed = false;
             for (LocalShard shard : shards.values()) {
                 changed |= shard.maybeApplyBatch();
+            }
+            while (!taskAttempts.isEmpty()) {
+                taskAttempts.remove().run();
+                changed = true;
             }
             if (!changed) {
                 return;
@@ -120,6 +129,7 @@ public final class InProcessTestShards {
 
         LocalShard(EntityType<?> type) {
             machine = new InMemoryShard(type, type.name() + "/0");
+            machine.setEnvironment(new DetachedEnvironment(services, () -> now, taskAttempts::add, now));
         }
 
         @Override

@@ -2,13 +2,16 @@ package dev.coracle.entities.internal.rule;
 
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import dev.coracle.entities.internal.work.OutgoingEventsAndMessages;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongFunction;
 
 /**
  * Buffers the row changes, timers, events and messages of one command. {@link #commit} adds them to the batch of
@@ -27,7 +30,7 @@ public final class CommandChangeBuffer {
      */
     private static final int MAX_FREE_TAG_BYTES = 384 << 10;
 
-    final HandlerExecutionScope scope;
+    public final HandlerExecutionScope scope;
     final UncommittedRowOverlay rows;
     final UncommittedBatchState batch;
     private final OutgoingEventsAndMessages outgoing = new OutgoingEventsAndMessages();
@@ -68,6 +71,18 @@ public final class CommandChangeBuffer {
 
     void cancel(byte[] row) {
         addStep(row, 0, () -> batch.timers.remove(row));
+    }
+
+    /** Starts a task. The function receives the task's ID. */
+    void startTask(byte[] row, int inputBytes, LongFunction<StoredTask> task) {
+        cancel(RowKeys.resultTimerOf(row));
+        addStep(row, inputBytes + STEP_OVERHEAD_BYTES, () -> batch.tasks.put(row, task.apply(batch.nextId())));
+    }
+
+    /** Cancels a task, and the command that the task has returned if that command has not run yet. */
+    void cancelTask(byte[] row) {
+        cancel(RowKeys.resultTimerOf(row));
+        addStep(row, STEP_OVERHEAD_BYTES, () -> batch.tasks.remove(row));
     }
 
     void sweep(byte[] prefix) {

@@ -1,5 +1,6 @@
 package dev.coracle.entities.internal.rule;
 
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Query;
@@ -15,7 +16,9 @@ import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.VersionedCodec;
+import dev.coracle.entities.internal.services.HostServices;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,11 +50,20 @@ public final class EntityHandlerRunner<S> {
 
     private final EntitySchema<S> schema;
     private final ShardSchemas schemas;
+    private final HostServices services;
+    private final Supplier<UUID> uniqueIds;
     private final String group;
     private final String ownShards;
     private long failures;
 
-    public EntityHandlerRunner(EntitySchema<S> schema, ShardSchemas schemas, String group) {
+    public EntityHandlerRunner(
+            EntitySchema<S> schema,
+            ShardSchemas schemas,
+            String group,
+            HostServices services,
+            Supplier<UUID> uniqueIds) {
+        this.services = services;
+        this.uniqueIds = uniqueIds;
         this.schemas = schemas;
         this.schema = schema;
         this.group = group;
@@ -66,7 +78,8 @@ public final class EntityHandlerRunner<S> {
     public Answer run(Order order, CommandChangeBuffer draft) {
         return guarded(draft.scope, order.key, () -> {
             Object request = decode(order.command, order.key, draft.scope);
-            Object result = ((Command<S, ?>) request).run(new EntityWriter<>(schema, schemas, ownShards, order, draft));
+            Object result = ((Command<S, ?>) request)
+                    .run(new EntityWriter<>(schema, schemas, services, uniqueIds, ownShards, order, draft));
             Answer answer = order.hasCaller ? answerOf(request, result, draft.scope) : Answer.EMPTY;
             draft.charge(order.keepsResult ? answer.value().length - TaggedValue.ID_TAG_BYTES : 0);
             return answer;
@@ -76,13 +89,17 @@ public final class EntityHandlerRunner<S> {
     @SuppressWarnings("unchecked") // The schema ensures that queries use state type S.
     public Answer run(Input.Ask ask, RowSource applied) {
         HandlerExecutionScope scope = new HandlerExecutionScope(applied);
-        return guarded(scope, ask.key(), () -> {
+        Answer answer = guarded(scope, ask.key(), () -> {
             Object request = decode(ask.query(), ask.key(), scope);
             return answerOf(
                     request,
-                    ((Query<S, ?>) request).run(new EntityReader<>(schema, schemas, ask.key(), scope, scope)),
+                    ((Query<S, ?>) request).run(new EntityReader<>(schema, schemas, services, ask.key(), scope, scope)),
                     scope);
         });
+        if (scope.awaitedService() != null) {
+            throw new DecidingStateMachine.DeferredQueryException(String.valueOf(answer.problem()));
+        }
+        return answer;
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
+import dev.coracle.entities.internal.services.HostServices;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ class EntityReader<S> implements EntityView<S> {
     final EntitySchema<S> schema;
     final ShardSchemas schemas;
     final HandlerExecutionScope scope;
+    private final HostServices services;
     private final RowSource rows;
     private final String key;
 
@@ -25,9 +27,15 @@ class EntityReader<S> implements EntityView<S> {
     private RowValueFormats.@Nullable State stored;
 
     EntityReader(
-            EntitySchema<S> schema, ShardSchemas schemas, String key, HandlerExecutionScope scope, RowSource rows) {
+            EntitySchema<S> schema,
+            ShardSchemas schemas,
+            HostServices services,
+            String key,
+            HandlerExecutionScope scope,
+            RowSource rows) {
         this.schema = schema;
         this.schemas = schemas;
+        this.services = services;
         this.key = key;
         this.scope = scope;
         this.rows = rows;
@@ -57,6 +65,11 @@ class EntityReader<S> implements EntityView<S> {
     @Override
     public <K, V> Table.View<K, V> table(Table<K, V> table) {
         return new EntityTableRangeView<>(place(table));
+    }
+
+    @Override
+    public final <T> T service(Class<T> type) {
+        return scope.service(type, services);
     }
 
     final <K, V> EntityTableRangeView.Place<K, V> place(Table<K, V> table) {

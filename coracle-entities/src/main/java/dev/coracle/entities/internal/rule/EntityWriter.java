@@ -6,19 +6,24 @@ import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.services.HostServices;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Entity} for one command, and records the command's changes in a {@link CommandChangeBuffer}. */
@@ -26,6 +31,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     /** The latest due time of a timer. Later times are capped, to avoid overflow. */
     private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE / 2);
 
+    private final Supplier<UUID> uniqueIds;
     private final String ownShards;
     private final EntityHandlerRunner.Order order;
     private final CommandChangeBuffer draft;
@@ -33,10 +39,13 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     EntityWriter(
             EntitySchema<S> schema,
             ShardSchemas schemas,
+            HostServices services,
+            Supplier<UUID> uniqueIds,
             String ownShards,
             EntityHandlerRunner.Order order,
             CommandChangeBuffer draft) {
-        super(schema, schemas, order.key(), draft.scope, draft.rows);
+        super(schema, schemas, services, order.key(), draft.scope, draft.rows);
+        this.uniqueIds = uniqueIds;
         this.ownShards = ownShards;
         this.order = order;
         this.draft = draft;
@@ -105,6 +114,39 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         if (exists()) {
             draft.cancel(timerRow(name));
         }
+    }
+
+    @Override
+    public <I> void start(String name, Task<S, I> task, I input) {
+        if (!schema.listedTasks().contains(task)) {
+            throw new IllegalArgumentException("task: \"" + task.name() + "\" is not listed by the type \""
+                    + schema.name() + "\"; add it with EntityType.task");
+        }
+        if (!schemas.usesTags()) {
+            throw scope.fail(
+                    Problem.Kind.THREW,
+                    "tasks need level 9, because a leader of an earlier release would not run them. Upgrade all hosts, and"
+                            + " run `coracle cluster require --level 9`");
+        }
+        byte[] row = taskRow(name);
+        byte[] value = schemas.encode(
+                Objects.requireNonNull(schemas.own.inputOfTask(task.name())), Objects.requireNonNull(input, "input"));
+        String key = uniqueIds.get().toString();
+        long nowMillis = draft.batch.nowMillis;
+        draft.startTask(
+                row, value.length, id -> new StoredTask(task.name(), value, key, id, nowMillis, nowMillis, 0, ""));
+    }
+
+    @Override
+    public void cancelTask(String name) {
+        if (exists()) {
+            draft.cancelTask(taskRow(name));
+        }
+    }
+
+    private byte[] taskRow(String name) {
+        StoredTask.checkName(name);
+        return RowKeys.with(RowKeys.tasks(key(), existing().incarnation()), name);
     }
 
     private byte[] timerRow(String name) {

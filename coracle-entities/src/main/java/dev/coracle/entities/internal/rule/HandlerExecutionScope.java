@@ -3,6 +3,7 @@ package dev.coracle.entities.internal.rule;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.services.HostServices;
 import java.io.UncheckedIOException;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -19,6 +20,7 @@ public final class HandlerExecutionScope implements RowSource {
     private final RowSource rows;
     private @Nullable Problem problem;
     private @Nullable UncheckedIOException storageFailure;
+    private @Nullable Class<?> awaitedService;
 
     HandlerExecutionScope(RowSource rows) {
         this.rows = rows;
@@ -59,6 +61,28 @@ public final class HandlerExecutionScope implements RowSource {
         if (!equals(CURRENT.get())) {
             throw new IllegalStateException("an entity and its tables may be used only during run, and on its thread");
         }
+    }
+
+    /** Returns a service of the host. Fails the execution if the service is missing or is not ready. */
+    <T> T service(Class<T> type, HostServices services) {
+        requireInside();
+        if (!services.isReady(type)) {
+            awaitedService = type;
+            throw fail(Problem.Kind.UNDECODABLE, "the leader has not finished creating the service " + type.getName());
+        }
+        T service = services.service(type);
+        if (service == null) {
+            throw fail(
+                    Problem.Kind.THREW,
+                    "service: the leader has no " + type.getName()
+                            + "; register one with EntityHost.service or TestEntities.service, or declare it as a bean");
+        }
+        return service;
+    }
+
+    /** Returns the service for which the execution must wait and then be repeated, or null if there is none. */
+    public @Nullable Class<?> awaitedService() {
+        return awaitedService;
     }
 
     /** Marks the execution as failed, and returns an exception to throw in order to end it. */

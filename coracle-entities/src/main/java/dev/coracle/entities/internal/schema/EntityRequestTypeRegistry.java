@@ -5,7 +5,6 @@ import dev.coracle.entities.Query;
 import dev.coracle.entities.internal.format.TaggedValue;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,16 +69,9 @@ public final class EntityRequestTypeRegistry {
         return List.of();
     }
 
-    /**
-     * Returns the simple class name of an encoded request, or the empty string if the name exceeds 126 bytes or is
-     * corrupt. The name is read directly from the start of the encoding, because decoding the request would run the
-     * application's constructors.
-     */
-    public static String classOf(byte[] encoded) {
-        byte[] request = new TaggedValue(encoded).value();
-        return request.length > 0 && request[0] > 0 && request[0] <= request.length
-                ? new String(request, 1, request[0] - 1, StandardCharsets.UTF_8)
-                : "";
+    /** Returns the simple class name of an encoded request, as described for {@link TaggedValue#className}. */
+    public static String classOf(byte[] request) {
+        return new TaggedValue(request).className();
     }
 
     /** Returns the sorted simple names of the command classes. */

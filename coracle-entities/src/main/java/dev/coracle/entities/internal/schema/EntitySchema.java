@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
 import dev.coracle.entities.internal.conversion.SchemaDeclarations;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.time.Duration;
@@ -23,6 +24,7 @@ public final class EntitySchema<S> implements EntityType<S> {
     private final EntityRequestTypeRegistry requests;
 
     private List<TableSchema<?, ?>> listedTables = List.of();
+    private List<TaskDefinition<?, ?>> listedTasks = List.of();
     private SchemaDeclarations declarations = SchemaDeclarations.NONE;
     private int replicaCount = 3;
     private Duration keyTime = Duration.ofDays(1);
@@ -53,6 +55,7 @@ public final class EntitySchema<S> implements EntityType<S> {
     private EntitySchema<S> with(Consumer<EntitySchema<S>> change) {
         EntitySchema<S> copy = new EntitySchema<>(name, stateClass, states, requests);
         copy.listedTables = listedTables;
+        copy.listedTasks = listedTasks;
         copy.declarations = declarations;
         copy.replicaCount = replicaCount;
         copy.keyTime = keyTime;
@@ -72,6 +75,22 @@ public final class EntitySchema<S> implements EntityType<S> {
             all.add((TableSchema<?, ?>) table);
         }
         return with(copy -> copy.listedTables = List.copyOf(all));
+    }
+
+    /** Returns a copy of this type with the given task type added. */
+    public EntityType<S> withTask(Task<S, ?> task) {
+        List<TaskDefinition<?, ?>> all = new ArrayList<>(listedTasks);
+        Objects.requireNonNull(task, "task: it is null; declare its constant before that of the type");
+        if (all.stream().anyMatch(other -> other.name().equals(task.name()))) {
+            throw new IllegalArgumentException(
+                    "task: \"" + task.name() + "\" is listed twice; give each task type a name of its own");
+        }
+        all.add((TaskDefinition<?, ?>) task);
+        return with(copy -> copy.listedTasks = List.copyOf(all));
+    }
+
+    public List<TaskDefinition<?, ?>> listedTasks() {
+        return listedTasks;
     }
 
     @Override

@@ -108,6 +108,11 @@ public final class RecordedSchemas {
                 : null;
     }
 
+    /** Returns the name of the task type that a role belongs to, or null for other roles. */
+    static @Nullable String taskOf(String role) {
+        return role.startsWith(SchemaHistory.TASK) ? role.substring(SchemaHistory.TASK.length()) : null;
+    }
+
     /** Returns the name of the request class that a role belongs to, or null for other roles. */
     static @Nullable String classOf(String role) {
         return role.startsWith(SchemaHistory.REQUEST) || role.startsWith(SchemaHistory.RESULT)
@@ -122,6 +127,10 @@ public final class RecordedSchemas {
             String name = tableStoredAs(stored);
             SchemaVersion.TableCodecs table = name == null ? null : own.tables.get(name);
             return table == null ? null : role.startsWith(SchemaHistory.ROW) ? table.rows() : table.keys();
+        }
+        String task = taskOf(role);
+        if (task != null) {
+            return own.inputOfTask(task);
         }
         if (role.startsWith(SchemaHistory.RESULT)) {
             SchemaVersion.RequestClass request = own.classNamed(role.substring(SchemaHistory.RESULT.length()));
@@ -203,6 +212,10 @@ public final class RecordedSchemas {
         String table = tableOf(entry.role());
         if (table != null && dropsTable(table)) {
             used.add("the table " + table);
+        }
+        String task = taskOf(entry.role());
+        if (task != null && own.isFormerTask(task)) {
+            used.add("the task " + task);
         }
         String name = classOf(entry.role());
         if (name != null && !own.currentName(name).equals(name)) {

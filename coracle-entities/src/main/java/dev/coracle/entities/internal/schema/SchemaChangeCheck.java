@@ -56,7 +56,10 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
 
     private List<String> problemsOf(Entry entry) {
         String table = RecordedSchemas.tableOf(entry.role());
-        if (!entry.isLive() || (table != null && recorded.dropsTable(table))) {
+        String task = RecordedSchemas.taskOf(entry.role());
+        if (!entry.isLive()
+                || (table != null && recorded.dropsTable(table))
+                || (task != null && recorded.own.dropsTask(task))) {
             return List.of();
         }
         List<String> problems = new ArrayList<>();
@@ -64,6 +67,9 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         if (conversion == null) {
             if (table != null) {
                 problems.add(removedTable(table));
+            } else if (task != null) {
+                problems.add("The task " + task + " was removed. To drop its pending tasks, add .droppedTask(\"" + task
+                        + "\"). If the task was renamed, add .renamedTask(NEW_TASK, \"" + task + "\")");
             }
         } else if (entry.role().startsWith(SchemaHistory.KEY) && !conversion.problems.isEmpty()) {
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");

@@ -52,6 +52,11 @@ public final class SchemaVersion {
     /** Maps a table's former name to its current name, or to the empty string if the table is dropped. */
     public final Map<String, String> formerTables;
 
+    /** The codec of each task type's input. */
+    public final Map<String, VersionedCodec> taskInputs = new TreeMap<>();
+
+    private final Map<String, TaskDefinition<?, ?>> tasks = new HashMap<>();
+    private final Map<String, String> formerTasks;
     private final EntityRequestTypeRegistry registry;
     private final Map<String, RequestClass> byName = new TreeMap<>();
     private final Map<Class<?>, RequestClass> byClass = new HashMap<>();
@@ -90,8 +95,17 @@ public final class SchemaVersion {
                     List.of());
             tables.put(table.name(), new TableCodecs(keys, versioned.apply(table.values())));
         }
+        formerTasks = declarations.formerTasks();
+        for (TaskDefinition<?, ?> task : type.listedTasks()) {
+            if (formerTasks.containsKey(task.name())) {
+                throw SchemaDeclarations.stillInUse(task.name(), "the tasks of " + typeName);
+            }
+            tasks.put(task.name(), task);
+            taskInputs.put(task.name(), versioned.apply(task.inputs()));
+        }
         StringBuilder all = new StringBuilder(formerTables.toString());
         roles(name -> name).forEach(role -> all.append(role.name).append(role.schema.id));
+        formerTasks.forEach((former, name) -> all.append(former).append(name));
         migrations.forEach(each -> all.append(each.source().id).append(each.target().id));
         id = ValueSchema.hash(all.toString().getBytes(UTF_8));
     }
@@ -111,6 +125,7 @@ public final class SchemaVersion {
             roles.add(new Role(SchemaHistory.KEY + storedNames.apply(name), table.keys.schema, true));
             roles.add(new Role(SchemaHistory.ROW + storedNames.apply(name), table.rows.schema, true));
         });
+        taskInputs.forEach((name, input) -> roles.add(new Role(SchemaHistory.TASK + name, input.schema, true)));
         return roles;
     }
 
@@ -124,6 +139,24 @@ public final class SchemaVersion {
     /** Returns the request class that has or had the given simple name, or null if there is none. */
     public @Nullable RequestClass classNamed(String name) {
         return byName.get(currentName(name));
+    }
+
+    /** Returns the task type that has or had the given name, or null if there is none. */
+    public @Nullable TaskDefinition<?, ?> taskNamed(String name) {
+        return tasks.get(formerTasks.getOrDefault(name, name));
+    }
+
+    /** Returns the codec of the input of the task type that has or had the given name, or null if there is none. */
+    public @Nullable VersionedCodec inputOfTask(String name) {
+        return taskInputs.get(formerTasks.getOrDefault(name, name));
+    }
+
+    public boolean dropsTask(String name) {
+        return "".equals(formerTasks.get(name));
+    }
+
+    boolean isFormerTask(String name) {
+        return formerTasks.containsKey(name);
     }
 
     /** Returns the current simple name of a request class that may have been renamed. */

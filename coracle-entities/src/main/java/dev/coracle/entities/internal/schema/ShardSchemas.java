@@ -2,8 +2,10 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.rows.RowSource;
 import java.util.HashMap;
@@ -75,6 +77,24 @@ public final class ShardSchemas {
     /** Encodes a command for a timer. */
     public byte[] encodeTimer(Object command) {
         return toStored(own.classOf(command).schema(), type.requests().encodeReadable(command));
+    }
+
+    /** Encodes the command that a task's handler or fallback has returned, as the command of a timer. */
+    public byte[] encodeTaskResult(Object command) {
+        byte[] encoded = encodeTimer(command);
+        if (encoded.length > Batch.MAX_COMMAND_BYTES) {
+            throw new IllegalArgumentException(
+                    "the returned command: " + encoded.length + " bytes, must not exceed " + Batch.MAX_COMMAND_BYTES);
+        }
+        return encoded;
+    }
+
+    public Object decodeTaskInput(StoredTask task) {
+        VersionedCodec codec = own.inputOfTask(task.type());
+        if (codec == null) {
+            throw new IllegalArgumentException("this version does not have the task type " + task.type());
+        }
+        return decode(codec, SchemaHistory.TASK + task.type(), task.input());
     }
 
     public Object decodeState(byte[] stored) {

@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.shard;
 
 import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
+import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
@@ -15,10 +16,13 @@ import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.leader.EntityQueryHandler;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.leader.ShardBatchBuilder;
+import dev.coracle.entities.internal.leader.ShardTaskRunner;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.services.DetachedEnvironment;
+import dev.coracle.entities.internal.services.HostServices;
 import dev.coracle.raft.Check;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,7 +30,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Consumer;
 
 /**
  * The replicated state of one shard replica. Applying a log entry runs no application code, and makes a single write to
@@ -39,20 +42,32 @@ public final class ShardState {
     private static final byte[] SCHEMA_HISTORY = RowKeys.schemaHistory();
 
     public final ShardSchemas schemas;
-    final ShardBatchBuilder batcher;
-    final EntityQueryHandler queries;
+    private final String group;
     private final RowStore rows;
-    private final Consumer<Progress> tellNeighbours;
+    private final PoisonJobCoordinator neighbours;
+
+    // Replaced only by setEnvironment, before the replica starts.
+    ShardBatchBuilder batcher;
+    EntityQueryHandler queries;
+    ShardTaskRunner tasks;
 
     /** A cached copy of the shard's metadata row. */
     private volatile ShardMetadata head = ShardMetadata.NONE;
 
     ShardState(EntitySchema<?> schema, String group, RowStore rows, PoisonJobCoordinator neighbours) {
+        this.group = group;
         this.rows = rows;
-        tellNeighbours = progress -> neighbours.note(group, progress);
+        this.neighbours = neighbours;
         schemas = new ShardSchemas(schema);
-        EntityHandlerRunner<?> rules = new EntityHandlerRunner<>(schema, schemas, group);
-        batcher = new ShardBatchBuilder(schemas, group, rules, rows, neighbours);
+        setEnvironment(DetachedEnvironment.empty());
+    }
+
+    void setEnvironment(DecidingStateMachine.Environment environment) {
+        HostServices services = environment.attachment(HostServices.class).orElseGet(HostServices::new);
+        EntityHandlerRunner<?> rules =
+                new EntityHandlerRunner<>(schemas.type, schemas, group, services, environment::uniqueId);
+        tasks = new ShardTaskRunner(schemas, group, rows, environment, services);
+        batcher = new ShardBatchBuilder(schemas, group, rules, services, tasks, rows, neighbours);
         queries = new EntityQueryHandler(schemas, rules, rows);
     }
 
@@ -67,11 +82,11 @@ public final class ShardState {
     void load() {
         head = Objects.requireNonNullElse(rows.get(RowKeys.head(), ShardMetadata.CODEC), ShardMetadata.NONE);
         schemas.load(rows);
-        tellNeighbours.accept(head.progress());
+        neighbours.note(group, head.progress());
     }
 
     void close() {
-        tellNeighbours.accept(Progress.NONE);
+        neighbours.note(group, Progress.NONE);
     }
 
     void apply(Input input, Effects<Input> effects) {
@@ -114,7 +129,7 @@ public final class ShardState {
                 schemas.load(rows);
             }
         }
-        tellNeighbours.accept(batch.progress());
+        neighbours.note(group, batch.progress());
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {
             effects.emit(topics.computeIfAbsent(emit.topic(), name -> Topic.of(name, ENCODED)), emit.event());

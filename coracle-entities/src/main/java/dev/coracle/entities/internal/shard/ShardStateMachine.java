@@ -52,6 +52,16 @@ public interface ShardStateMachine
     }
 
     @Override
+    default void setEnvironment(DecidingStateMachine.Environment environment) {
+        state().setEnvironment(environment);
+    }
+
+    @Override
+    default void onLeadership(long term) {
+        state().tasks.onLeadership(term);
+    }
+
+    @Override
     default int schemaChecksum() {
         return Long.hashCode(state().schemas.own.id);
     }
@@ -91,12 +101,19 @@ public interface ShardStateMachine
     default List<String> warnings() {
         Stream<String> pauses = state().head().progress().suspicions().stream()
                 .filter(Progress.Suspicion::isPause)
-                .map(pause -> "the timers and messages of "
+                .map(pause -> (state().schemas.own.taskNamed(pause.commandClass()) == null
+                                ? "the timers and messages of "
+                                : "the tasks of ")
                         + (pause.commandClass().equals(EntityAdmin.ALL_CLASSES) ? "all classes" : pause.commandClass())
                         + (pause.isAutomaticPause()
                                 ? " are paused, because one of them crashed or hung two leaders. Deploy a fix, and"
                                 : " were paused by an operator. To continue,")
                         + " run `coracle entities resume`");
-        return Stream.concat(pauses, state().schemas.warnings().stream()).toList();
+        return Stream.of(
+                        pauses.toList(),
+                        state().schemas.warnings(),
+                        state().tasks.warnings(state().head().progress().tasks()))
+                .flatMap(List::stream)
+                .toList();
     }
 }

@@ -58,6 +58,15 @@ public final class BlockedMessageQueues {
         set(letter.to(), new RowValueFormats.Line(line.first(), line.end() + 1, line.readyId()));
     }
 
+    /** Adds a message to its recipient's queue. If the recipient has no queue yet, the new queue is not blocked. */
+    public void setAside(Letter letter) {
+        boolean isNew = !exists(letter.to());
+        append(letter);
+        if (isNew) {
+            unblock(letter.to());
+        }
+    }
+
     /** Returns the row key of the first message in a queue that is no longer blocked, or null if there is none. */
     public byte @Nullable [] firstReady() {
         byte[] line = ready.firstDueRow();

@@ -14,6 +14,7 @@ public final class ExpiredRowSweeper {
     private final UncommittedRowOverlay rows;
     private final DueTimeIndex index;
     private final EntityTimerStore timers;
+    private final EntityTaskStore tasks;
     private final LongSupplier ids;
     private final long nowMillis;
     long keys;
@@ -22,12 +23,14 @@ public final class ExpiredRowSweeper {
             UncommittedRowOverlay rows,
             DueTimeIndex index,
             EntityTimerStore timers,
+            EntityTaskStore tasks,
             LongSupplier ids,
             long nowMillis,
             long keys) {
         this.rows = rows;
         this.index = index;
         this.timers = timers;
+        this.tasks = tasks;
         this.ids = ids;
         this.nowMillis = nowMillis;
         this.keys = keys;
@@ -69,6 +72,8 @@ public final class ExpiredRowSweeper {
         for (Listing.Item item : found.items()) {
             if (RowKeys.isTimer(item.row())) {
                 timers.remove(item.row());
+            } else if (RowKeys.isTask(item.row())) {
+                tasks.remove(item.row());
             } else {
                 rows.delete(item.row());
             }

@@ -23,6 +23,7 @@ public final class UncommittedBatchState {
     public final BlockedMessageQueues lines;
     public final ParkedJobStore parking;
     public final EntityTimerStore timers;
+    public final EntityTaskStore tasks;
     public final ExpiredRowSweeper chores;
     public final long nowMillis;
     public Progress.@Nullable Mark mark;
@@ -63,10 +64,12 @@ public final class UncommittedBatchState {
                 rows, lineIndex, inbox, this::nextId, before.counts().inLines());
         parking = new ParkedJobStore(rows, retryIndex, lines, before.parked());
         timers = new EntityTimerStore(rows, timerIndex, parking, before.counts().timers());
+        tasks = new EntityTaskStore(rows, parking, before.tasks());
         chores = new ExpiredRowSweeper(
                 rows,
                 choreIndex,
                 timers,
+                tasks,
                 this::nextId,
                 nowMillis,
                 before.counts().keys());
@@ -124,6 +127,7 @@ public final class UncommittedBatchState {
                 choreIndex.cursor(),
                 mark,
                 new Progress.Counts(timers.count, chores.keys, inbox.taken, lines.count),
-                List.copyOf(suspicions));
+                List.copyOf(suspicions),
+                tasks.counts);
     }
 }

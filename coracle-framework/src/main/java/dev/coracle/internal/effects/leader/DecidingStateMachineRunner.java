@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -109,6 +110,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
             RunningCommandTracker tracker,
             OutboxAndTimerEntryProposer proposals,
             OutboxAndTimerThread worker,
+            Executor blockingExecutor,
             Consumer<Throwable> stop) {
         this.machine = machine;
         this.conditions = conditions;
@@ -120,6 +122,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         timing = proposals.timing();
         calls = new PendingLeaderCallQueue<>(timing, worker, settings.maxPendingBytes);
         alarm = new WakeUpScheduler(timing, worker);
+        machine.setEnvironment(new StateMachineEnvironment(settings, timing::nanoTime, blockingExecutor, this::wake));
     }
 
     @Override
@@ -146,6 +149,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
 
     public void onLeader(long leader, long term) {
         boolean leads = leader == proposals.node().id() && !proposals.node().hasStopped();
+        machine.onLeadership(leads ? term : 0);
         calls.setTerm(
                 leads ? term : 0,
                 new Failure(Failure.Kind.NOT_LEADER, leader, "leadership was lost before the call was logged"));
@@ -174,6 +178,7 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
     }
 
     public void close() {
+        machine.onLeadership(0);
         calls.setTerm(0, proposals.node().notRunning());
     }
 
@@ -451,6 +456,11 @@ public final class DecidingStateMachineRunner<C, R extends @Nullable Object>
         @Override
         public void answer(R answer) {
             calls.answer(waiting, answer, turn.term);
+        }
+
+        @Override
+        public void defer(String reason) {
+            calls.refuse(waiting, ReplyCallbacks.failure(Failure.Kind.NO_LEADER, reason));
         }
 
         @Override

@@ -41,8 +41,11 @@ public final class OutboxAndTimerReportCodec {
         writeGaps(
                 status.gaps(),
                 out.bool(status.copyHeld()).bool(status.recorded()).int64(status.refusedTimers()));
-        if (status.parked() > 0 || status.waitingMessages() > 0) {
+        if (status.parked() > 0 || status.waitingMessages() > 0 || status.tasks() > 0) {
             out.int64(status.parked()).int64(status.waitingMessages());
+        }
+        if (status.tasks() > 0) {
+            out.int64(status.tasks()).int64(status.retryingTasks());
         }
     }
 
@@ -83,7 +86,9 @@ public final class OutboxAndTimerReportCodec {
                         in.int64("refusedTimers"),
                         readGaps(in),
                         in.hasMore() ? in.int64("parked") : 0,
-                        in.hasMore() ? in.int64("waitingMessages") : 0)
+                        in.hasMore() ? in.int64("waitingMessages") : 0,
+                        in.hasMore() ? in.int64("tasks") : 0,
+                        in.hasMore() ? in.int64("retryingTasks") : 0)
                 : new EffectsStatus(active, held, backlogs, timers, overdue, keys, returned, usage);
     }
 

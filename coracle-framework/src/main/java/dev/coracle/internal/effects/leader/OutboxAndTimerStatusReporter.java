@@ -93,7 +93,9 @@ public final class OutboxAndTimerStatusReporter {
                 counts.refusedTimers(),
                 gaps(),
                 stored.parked(),
-                stored.waitingMessages());
+                stored.waitingMessages(),
+                stored.tasks(),
+                stored.retryingTasks());
     }
 
     private StoredWork storedWork() {

@@ -274,6 +274,7 @@ final class GroupOutboxDrainer {
                 .removeIf(status -> status.backlogs().isEmpty()
                         && status.timers() == 0
                         && status.parked() == 0
+                        && status.tasks() == 0
                         && status.waitingMessages() == 0);
         return new DeletionReport(existed, dropped, problems);
     }

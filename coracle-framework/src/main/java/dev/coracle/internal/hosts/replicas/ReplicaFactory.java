@@ -48,6 +48,7 @@ import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.Check;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -184,6 +185,10 @@ public final class ReplicaFactory {
                         row.name(), row.id(), row.clusterId(), placed.memberId(), placed.key(), row.firstMembers()),
                 settings.machine);
         files.shapes.attach(row.traits().type(), settings.machine);
+        if (settings.deciding() != null) {
+            SplittableRandom ids = newRandom();
+            settings.firstUniqueId = new UUID(ids.nextLong(), ids.nextLong());
+        }
         settings.budgets = budgets.forGroup(row.id());
         settings.skippedEntries = host.skippedEntries.stream()
                 .filter(entry -> entry.clusterId() == row.clusterId())

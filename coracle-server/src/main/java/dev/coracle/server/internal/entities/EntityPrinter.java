@@ -50,11 +50,11 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
     private void describe(ParkedWork work) {
         line("parked " + work.id() + ": " + kindOf(work) + (work.kind() == ParkedWork.Kind.TIMER ? " " : " from ")
                 + work.source());
-        line("  command: " + work.command());
+        line(work.taskType().map(type -> "  input of " + type + ": ").orElse("  command: ") + work.command());
         line("  reason: " + work.reason());
         line("  attempts: " + work.attempts() + " since " + work.since()
                 + (work.nextAttempt().equals(ParkedWork.WHEN_RESUMED)
-                        ? ", the next when its class is resumed"
+                        ? work.taskType().isPresent() ? ", given up" : ", the next when its class is resumed"
                         : ", the next at " + work.nextAttempt()));
         if (work.endedLeaders() > 0) {
             line("  leaders that ended while it ran: " + work.endedLeaders());
@@ -98,13 +98,14 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
                     .put("endedLeaders", work.endedLeaders())
                     .put("since", work.since().toString())
                     .put("nextAttempt", work.nextAttempt().toString())
-                    .put("waiting", work.waiting());
+                    .put("waiting", work.waiting())
+                    .put("taskType", work.taskType().orElse(null));
         }
         return node.put("moreParked", parked.hasMore());
     }
 
     private static String kindOf(ParkedWork work) {
-        return work.kind().name().toLowerCase(Locale.ROOT);
+        return work.taskType().isPresent() ? "task" : work.kind().name().toLowerCase(Locale.ROOT);
     }
 
     private void json(ObjectNode node) throws JsonProcessingException {

@@ -1,0 +1,68 @@
+package dev.coracle.entities.internal.format;
+
+import dev.coracle.Codec;
+import dev.coracle.entities.Entities;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The row of a task that has been started and has not finished.
+ *
+ * @param type the name of the task's type
+ * @param id distinguishes this task from an earlier or later task of the same name
+ * @param dueMillis the time of the next attempt, or {@link #GIVEN_UP} if the task is parked
+ * @param failures the number of failed attempts
+ * @param reason the reason for the last failure, or the empty string
+ */
+public record StoredTask(
+        String type,
+        byte[] input,
+        String idempotencyKey,
+        long id,
+        long startedMillis,
+        long dueMillis,
+        int failures,
+        String reason) {
+    public static final Codec<StoredTask> CODEC = Codec.records(StoredTask.class);
+
+    /** The due time of a parked task, which is later than the retry time of any other parked work. */
+    public static final long GIVEN_UP = 1L << 62;
+
+    /** The maximum size of a task's name, which leaves room for the prefix of {@link #resultTimer}. */
+    private static final int MAX_NAME_BYTES = 200;
+
+    public static void checkName(String name) {
+        int bytes = name.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes < 1 || bytes > MAX_NAME_BYTES) {
+            throw new Entities.InvalidKeyException("the name of a task: " + EntityStringValidator.quoted(name) + " has "
+                    + bytes + " bytes, must have 1 to " + MAX_NAME_BYTES + "; use an id, or a hash of a longer text");
+        }
+        EntityStringValidator.checkKey("the name of a task", name, 1);
+    }
+
+    /** Returns the name of the timer that runs the command that a finished task has returned. */
+    public static String resultTimer(String taskName) {
+        return "coracle.task/" + taskName;
+    }
+
+    public boolean isParked() {
+        return dueMillis == GIVEN_UP;
+    }
+
+    public boolean isRetry() {
+        return failures > 0;
+    }
+
+    public StoredTask withAttempts(long nextDueMillis, int failedAttempts, String lastReason) {
+        return new StoredTask(
+                type, input, idempotencyKey, id, startedMillis, nextDueMillis, failedAttempts, lastReason);
+    }
+
+    public StoredTask withInput(String newType, byte[] newInput) {
+        return new StoredTask(newType, newInput, idempotencyKey, id, startedMillis, dueMillis, failures, reason);
+    }
+
+    /** Returns this task as if it had just been started, but with its original idempotency key. */
+    public StoredTask restarted(long nowMillis) {
+        return new StoredTask(type, input, idempotencyKey, id, nowMillis, nowMillis, 0, "");
+    }
+}

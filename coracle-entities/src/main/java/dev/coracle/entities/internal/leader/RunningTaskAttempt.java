@@ -1,0 +1,162 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.RequestObserver;
+import dev.coracle.effects.DecidingStateMachine.Environment;
+import dev.coracle.entities.Command;
+import dev.coracle.entities.TaskAttempt;
+import dev.coracle.entities.TaskHandler;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.TaskDefinition;
+import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt at a task, from its start until the shard has committed its outcome. The attempt holds a slot of its type's
+ * limit until it has an outcome. Thread-safe.
+ */
+final class RunningTaskAttempt<S, I> {
+    /**
+     * How an attempt has ended.
+     *
+     * @param command the encoded command that the handler returned, or null
+     * @param failure the reason why the attempt failed, or null if it succeeded
+     * @param mayGiveUp false if the handler was not to blame, because this version cannot decode the task's input
+     */
+    record Outcome(byte @Nullable [] command, @Nullable String failure, boolean mayGiveUp) {
+        static Outcome failed(String reason) {
+            return new Outcome(
+                    null, EntityStringValidator.shortened(reason, EntityStringValidator.MAX_REASON_CHARS), true);
+        }
+    }
+
+    final byte[] row;
+    final StoredTask task;
+    final TaskDefinition<S, I> type;
+    final long deadlineNanos;
+
+    private final ShardSchemas schemas;
+    private final Environment environment;
+    private final TaskConcurrencyLimit limit;
+
+    // Guarded by this.
+    private @Nullable Thread thread;
+    private @Nullable Outcome outcome;
+
+    RunningTaskAttempt(
+            byte[] row,
+            StoredTask task,
+            TaskDefinition<S, I> type,
+            ShardSchemas schemas,
+            Environment environment,
+            TaskConcurrencyLimit limit) {
+        this.row = row;
+        this.task = task;
+        this.type = type;
+        this.schemas = schemas;
+        this.environment = environment;
+        this.limit = limit;
+        deadlineNanos = environment.nanoTime() + type.timeout().toNanos();
+    }
+
+    void start(TaskHandler<S, I> handler) {
+        if (limit.isStillHanging(task.idempotencyKey())) {
+            finish(Outcome.failed("an earlier attempt has timed out and has not returned yet"));
+            return;
+        }
+        try {
+            environment.blockingExecutor().execute(() -> run(handler));
+        } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+            finish(Outcome.failed("there is no thread for the handler: " + noThread));
+        }
+    }
+
+    synchronized @Nullable Outcome outcome() {
+        return outcome;
+    }
+
+    private void run(TaskHandler<S, I> handler) {
+        synchronized (this) {
+            thread = Thread.currentThread();
+            if (outcome != null) {
+                thread.interrupt();
+            }
+        }
+        // Create this outcome in advance, so that the slot is released even if the heap is full.
+        Outcome result = Outcome.failed("the handler failed");
+        RequestObserver.Trace trace = null;
+        try {
+            trace = environment.traceTask(type.name(), task.failures() + 1);
+            result = attempt(handler);
+        } finally {
+            boolean isInTime = finish(result);
+            if (trace != null) {
+                trace.onEnd(
+                        !isInTime ? "TIMED_OUT" : result.failure == null ? RequestObserver.Trace.OK : "APPLICATION");
+            }
+        }
+    }
+
+    private Outcome attempt(TaskHandler<S, I> handler) {
+        I input;
+        try {
+            input = input();
+        } catch (Throwable e) {
+            return new Outcome(
+                    null,
+                    Outcome.failed("the input cannot be decoded: " + EntityStringValidator.describe(e)).failure,
+                    false);
+        }
+        try {
+            Command<S, ?> command = handler.run(
+                    input,
+                    new TaskAttempt(
+                            RowKeys.entityOf(row),
+                            RowKeys.nameOfTask(row),
+                            task.idempotencyKey(),
+                            task.failures() + 1));
+            return new Outcome(command == null ? null : schemas.encodeTaskResult(command), null, false);
+        } catch (Throwable e) {
+            return Outcome.failed("the handler threw " + EntityStringValidator.describe(e));
+        }
+    }
+
+    I input() {
+        return type.inputClass().cast(schemas.decodeTaskInput(task));
+    }
+
+    /** Records the handler's outcome. Returns false if the attempt had been abandoned. */
+    private boolean finish(Outcome result) {
+        boolean isInTime;
+        synchronized (this) {
+            if (thread != null) {
+                thread = null;
+                // Clear the interrupt of a timeout, so that it cannot reach the thread's next attempt.
+                Thread.interrupted();
+            }
+            isInTime = outcome == null;
+            outcome = isInTime ? result : outcome;
+        }
+        if (isInTime) {
+            limit.release(task.isRetry());
+            environment.wake();
+        } else {
+            limit.onAbandonedReturn(task.idempotencyKey());
+        }
+        return isInTime;
+    }
+
+    /** Fails the attempt, interrupts its handler and frees its slot, unless the attempt has already ended. */
+    synchronized void abandon(String reason) {
+        if (outcome == null) {
+            outcome = Outcome.failed(reason);
+            limit.abandon(task.isRetry(), task.idempotencyKey());
+            if (thread != null) {
+                thread.interrupt();
+            }
+        }
+    }
+}

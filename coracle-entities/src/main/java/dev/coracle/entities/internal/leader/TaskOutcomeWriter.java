@@ -1,0 +1,120 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.TaskDefinition;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adds the outcome of a task's attempt to a batch. A returned command replaces the task with a timer that is due at once, so
+ * the command takes effect at most once, and is parked, paused and held back like any other timer.
+ */
+final class TaskOutcomeWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
+
+    /** The number of times that one task must fail before the shard warns. Fewer failures are ordinary. */
+    private static final int FAILURES_BEFORE_WARNING = 3;
+
+    private final ShardSchemas schemas;
+    private final String group;
+
+    /** The latest reason why a task of each type has failed repeatedly. */
+    private final Map<String, String> repeatedFailures = new ConcurrentHashMap<>();
+
+    private long failures;
+
+    TaskOutcomeWriter(ShardSchemas schemas, String group) {
+        this.schemas = schemas;
+        this.group = group;
+    }
+
+    /** Returns true unless the attempt's outcome has been written, or its task was canceled, replaced or deleted. */
+    static boolean isCurrent(RunningTaskAttempt<?, ?> attempt, UncommittedBatchState batch) {
+        StoredTask stored = batch.tasks.get(attempt.row);
+        return stored != null
+                && stored.id() == attempt.task.id()
+                && stored.failures() == attempt.task.failures()
+                && batch.timers.hasOwner(attempt.row);
+    }
+
+    void write(RunningTaskAttempt<?, ?> attempt, UncommittedBatchState batch) {
+        if (!isCurrent(attempt, batch)) {
+            return;
+        }
+        RunningTaskAttempt.Outcome outcome = Objects.requireNonNull(attempt.outcome());
+        StoredTask task = Objects.requireNonNull(batch.tasks.get(attempt.row));
+        if (outcome.failure() == null) {
+            finish(attempt.row, outcome.command(), batch);
+        } else if (outcome.mayGiveUp()
+                && (task.failures() + 1 >= attempt.type.maxAttempts()
+                        || batch.nowMillis - task.startedMillis() >= attempt.type.maxAgeMillis())) {
+            giveUp(attempt, task, outcome.failure(), batch);
+        } else {
+            long dueMillis = batch.nowMillis + TimerAndMessageQueue.backoffMillis(task.failures());
+            batch.tasks.put(attempt.row, task.withAttempts(dueMillis, task.failures() + 1, outcome.failure()));
+        }
+        note(attempt, outcome.failure(), batch);
+    }
+
+    private <S, I> void giveUp(
+            RunningTaskAttempt<S, I> attempt, StoredTask task, String failure, UncommittedBatchState batch) {
+        TaskDefinition<S, I> type = attempt.type;
+        byte[] fallback = null;
+        String reason = failure;
+        try {
+            if (type.fallback() != null) {
+                fallback = schemas.encodeTaskResult(type.fallback().apply(attempt.input(), failure));
+            }
+        } catch (Throwable e) {
+            reason = EntityStringValidator.shortened(
+                    "the fallback threw " + EntityStringValidator.describe(e), EntityStringValidator.MAX_REASON_CHARS);
+        }
+        if (fallback == null) {
+            batch.tasks.put(attempt.row, task.withAttempts(StoredTask.GIVEN_UP, task.failures() + 1, reason));
+        } else {
+            finish(attempt.row, fallback, batch);
+        }
+    }
+
+    private static void finish(byte[] row, byte @Nullable [] command, UncommittedBatchState batch) {
+        batch.tasks.remove(row);
+        if (command != null) {
+            batch.timers.put(
+                    RowKeys.resultTimerOf(row), new RowValueFormats.Timer(batch.nowMillis, batch.nextId(), command));
+        }
+    }
+
+    /** Logs the 1st, 2nd, 4th, 8th and so on failure, and remembers a failure that keeps recurring. */
+    private void note(RunningTaskAttempt<?, ?> attempt, @Nullable String failure, UncommittedBatchState batch) {
+        String type = attempt.task.type();
+        if (!batch.tasks.hasRetries(type)) {
+            repeatedFailures.remove(type);
+        } else if (failure != null && attempt.task.failures() + 1 >= FAILURES_BEFORE_WARNING) {
+            repeatedFailures.put(type, failure);
+        }
+        if (failure != null && (Long.bitCount(++failures) == 1 || LOG.isDebugEnabled())) {
+            LOG.warn(
+                    "an attempt at a task of the type {} has failed in \"{}\" for {} ({} since the start): {}",
+                    type,
+                    group,
+                    EntityStringValidator.quoted(RowKeys.entityOf(attempt.row)),
+                    failures,
+                    EntityStringValidator.oneLine(failure));
+        }
+    }
+
+    @Nullable
+    String repeatedFailure(String type) {
+        return repeatedFailures.get(type);
+    }
+}

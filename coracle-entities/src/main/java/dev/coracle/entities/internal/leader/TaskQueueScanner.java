@@ -1,0 +1,60 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.rows.RowSource;
+import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * A leader's position in one queue of tasks. Each type of task has a queue for first attempts and a queue for retries, both
+ * ordered by due time. A task stays in its queue while it runs, so a new leader starts from the beginning.
+ */
+final class TaskQueueScanner {
+    final String type;
+    final TaskConcurrencyLimit.Requester requester;
+    private final byte[] prefix;
+
+    /** No task before this key still has to be started. */
+    private byte[] position;
+
+    /** A lower bound for the due time of the task at {@link #position}. */
+    private long dueMillis = Long.MIN_VALUE;
+
+    TaskQueueScanner(String type, boolean isRetry, Runnable wake) {
+        this.type = type;
+        requester = new TaskConcurrencyLimit.Requester(this, isRetry, wake);
+        prefix = RowKeys.taskQueue(type, isRetry);
+        position = prefix;
+    }
+
+    long dueMillis() {
+        return dueMillis;
+    }
+
+    /** Returns the key of the next task's row, or an empty array if no task is due. */
+    byte[] firstDue(RowSource applied, long nowMillis) {
+        if (dueMillis > nowMillis) {
+            return new byte[0];
+        }
+        List<Listing.Item> first = applied.list(position, RowKeys.end(prefix), false, 1, 1, (key, row) -> row)
+                .items();
+        position = first.isEmpty() ? RowKeys.end(prefix) : first.get(0).row();
+        dueMillis = first.isEmpty() ? Long.MAX_VALUE : RowKeys.numberAt(position, prefix.length);
+        return dueMillis > nowMillis ? new byte[0] : first.get(0).value();
+    }
+
+    void skipFirst() {
+        position = RowKeys.after(position);
+    }
+
+    /** Moves the position back if a batch adds the given key to this queue. */
+    void onAdded(byte[] key) {
+        if (Arrays.equals(key, 0, Math.min(prefix.length, key.length), prefix, 0, prefix.length)
+                && Arrays.compareUnsigned(key, position) < 0) {
+            position = key;
+            dueMillis = RowKeys.numberAt(key, prefix.length);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package dev.coracle.entities.internal.work;
+
+import dev.coracle.entities.internal.format.Progress.TaskCounts;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Stores the entities' tasks. Invariant: each task is either in one of its type's two queues, or is parked. */
+public final class EntityTaskStore {
+    private final UncommittedRowOverlay rows;
+    private final ParkedJobStore parking;
+
+    /** The numbers of queued tasks by type. A type without such tasks is omitted. */
+    Map<String, TaskCounts> counts;
+
+    EntityTaskStore(UncommittedRowOverlay rows, ParkedJobStore parking, Map<String, TaskCounts> counts) {
+        this.rows = rows;
+        this.parking = parking;
+        this.counts = counts;
+    }
+
+    public @Nullable StoredTask get(byte[] row) {
+        return rows.get(row, StoredTask.CODEC);
+    }
+
+    public boolean hasRetries(String type) {
+        TaskCounts ofType = counts.get(type);
+        return ofType != null && ofType.retrying() > 0;
+    }
+
+    /** Stores a task, and replaces the task that has the same row. */
+    public void put(byte[] row, StoredTask task) {
+        remove(row);
+        rows.put(row, StoredTask.CODEC.encode(task));
+        if (task.isParked()) {
+            RowValueFormats.Failures failures =
+                    new RowValueFormats.Failures(task.startedMillis(), task.failures(), 0, task.reason());
+            parking.put(workIdOf(row, task), new RowValueFormats.Parked(task.dueMillis(), false, failures, null, row));
+        } else {
+            rows.put(queueKeyOf(task), row);
+            count(task, 1);
+        }
+    }
+
+    public void remove(byte[] row) {
+        StoredTask task = get(row);
+        if (task == null) {
+            return;
+        }
+        rows.delete(row);
+        if (task.isParked()) {
+            parking.remove(workIdOf(row, task));
+        } else {
+            rows.delete(queueKeyOf(task));
+            count(task, -1);
+        }
+    }
+
+    private static WorkId workIdOf(byte[] row, StoredTask task) {
+        return new WorkId(RowKeys.entityOf(row), task.id());
+    }
+
+    private static byte[] queueKeyOf(StoredTask task) {
+        return RowKeys.with(RowKeys.with(RowKeys.taskQueue(task.type(), task.isRetry()), task.dueMillis()), task.id());
+    }
+
+    private void count(StoredTask task, int change) {
+        TaskCounts before = counts.getOrDefault(task.type(), new TaskCounts(0, 0));
+        TaskCounts after = new TaskCounts(before.queued() + change, before.retrying() + (task.isRetry() ? change : 0));
+        // Copy the map, because it belongs to the shard's applied metadata at first.
+        counts = new TreeMap<>(counts);
+        counts.compute(task.type(), (type, old) -> after.queued() == 0 ? null : after);
+    }
+}

@@ -1,0 +1,34 @@
+package dev.coracle.spring;
+
+import dev.coracle.entities.Command;
+import dev.coracle.entities.Task;
+import dev.coracle.entities.TaskAttempt;
+import dev.coracle.entities.TaskHandler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A bean that performs the entities' tasks of one type. The starter calls the bean only after all singleton beans exist,
+ * so the bean may depend on any other bean, including an {@code Entities} client.
+ *
+ * @param <S> the state type of the entities that start the tasks
+ * @param <I> the type of a task's input
+ */
+public interface TaskHandlerBean<S, I> extends TaskHandler<S, I> {
+    /** Returns the type of task that this bean performs. */
+    Task<S, I> task();
+
+    /** Returns a bean that passes the tasks of the given type to a handler, typically a lambda. */
+    static <S, I> TaskHandlerBean<S, I> of(Task<S, I> task, TaskHandler<S, I> handler) {
+        return new TaskHandlerBean<>() {
+            @Override
+            public Task<S, I> task() {
+                return task;
+            }
+
+            @Override
+            public @Nullable Command<S, ?> run(I input, TaskAttempt attempt) throws Exception {
+                return handler.run(input, attempt);
+            }
+        };
+    }
+}
