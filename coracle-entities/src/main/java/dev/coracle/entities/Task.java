@@ -25,7 +25,8 @@ public interface Task<S, I> {
      * Defines a type of task.
      *
      * @param name the name of the task type: 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning
-     *     with a letter or digit
+     *     with a letter or digit. The name must be unique in the application, because all entity types on a host share
+     *     the handlers
      * @param input any class that {@code Codec.records} supports as a field
      */
     static <S, I> Task<S, I> of(String name, Class<I> input) {

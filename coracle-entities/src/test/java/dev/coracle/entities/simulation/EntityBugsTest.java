@@ -61,8 +61,8 @@ class EntityBugsTest {
                     "a leader writes a row outside the log",
                     Promise.EQUAL_ROWS,
                     "leader/ShardBatchBuilder",
-                    "return Optional.of(next);",
-                    "((dev.coracle.entities.internal.rows.RowStore) applied).write(List.of(new Batch.Write(new byte[] {'k'}, new byte[1]))); return Optional.of(next);"),
+                    "positions.proposedBasis = head.basis();",
+                    "((dev.coracle.entities.internal.rows.RowStore) applied).write(List.of(new Batch.Write(new byte[] {'k'}, new byte[1])));"),
             bug("a cancelled timer runs", Promise.TIMERS, "rule/CommandChangeBuffer", "batch.timers.remove(row)", "{}"),
             bug(
                     "a message overtakes a parked one",

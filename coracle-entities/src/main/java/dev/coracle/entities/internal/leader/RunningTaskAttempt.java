@@ -18,15 +18,22 @@ import org.jspecify.annotations.Nullable;
  * One attempt at a task, from its start until the shard has committed its outcome. The attempt holds a slot of its type's
  * limit until it has an outcome. Thread-safe.
  */
-final class RunningTaskAttempt<S, I> {
+final class RunningTaskAttempt<S, I> implements Runnable {
     /**
      * How an attempt has ended.
      *
      * @param command the encoded command that the handler returned, or null
      * @param failure the reason why the attempt failed, or null if it succeeded
-     * @param mayGiveUp false if the handler was not to blame, because this version cannot decode the task's input
+     * @param mayGiveUp false if the handler could not be called
      */
     record Outcome(byte @Nullable [] command, @Nullable String failure, boolean mayGiveUp) {
+        /** Created in advance, so that an attempt releases its slot even if the heap is full. */
+        static final Outcome UNEXPLAINED = failed("the handler failed");
+
+        static Outcome notCalled(String reason) {
+            return new Outcome(null, failed(reason).failure, false);
+        }
+
         static Outcome failed(String reason) {
             return new Outcome(
                     null, EntityStringValidator.shortened(reason, EntityStringValidator.MAX_REASON_CHARS), true);
@@ -38,6 +45,7 @@ final class RunningTaskAttempt<S, I> {
     final TaskDefinition<S, I> type;
     final long deadlineNanos;
 
+    private final TaskHandler<S, I> handler;
     private final ShardSchemas schemas;
     private final Environment environment;
     private final TaskConcurrencyLimit limit;
@@ -50,27 +58,29 @@ final class RunningTaskAttempt<S, I> {
             byte[] row,
             StoredTask task,
             TaskDefinition<S, I> type,
+            TaskHandler<S, I> handler,
             ShardSchemas schemas,
             Environment environment,
             TaskConcurrencyLimit limit) {
         this.row = row;
         this.task = task;
         this.type = type;
+        this.handler = handler;
         this.schemas = schemas;
         this.environment = environment;
         this.limit = limit;
         deadlineNanos = environment.nanoTime() + type.timeout().toNanos();
     }
 
-    void start(TaskHandler<S, I> handler) {
+    void start() {
         if (limit.isStillHanging(task.idempotencyKey())) {
             finish(Outcome.failed("an earlier attempt has timed out and has not returned yet"));
             return;
         }
         try {
-            environment.blockingExecutor().execute(() -> run(handler));
+            environment.blockingExecutor().execute(this);
         } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-            finish(Outcome.failed("there is no thread for the handler: " + noThread));
+            finish(Outcome.notCalled("there is no thread for the handler: " + noThread));
         }
     }
 
@@ -78,19 +88,19 @@ final class RunningTaskAttempt<S, I> {
         return outcome;
     }
 
-    private void run(TaskHandler<S, I> handler) {
+    @Override
+    public void run() {
         synchronized (this) {
             thread = Thread.currentThread();
             if (outcome != null) {
                 thread.interrupt();
             }
         }
-        // Create this outcome in advance, so that the slot is released even if the heap is full.
-        Outcome result = Outcome.failed("the handler failed");
+        Outcome result = Outcome.UNEXPLAINED;
         RequestObserver.Trace trace = null;
         try {
             trace = environment.traceTask(type.name(), task.failures() + 1);
-            result = attempt(handler);
+            result = attempt();
         } finally {
             boolean isInTime = finish(result);
             if (trace != null) {
@@ -100,15 +110,12 @@ final class RunningTaskAttempt<S, I> {
         }
     }
 
-    private Outcome attempt(TaskHandler<S, I> handler) {
+    private Outcome attempt() {
         I input;
         try {
             input = input();
         } catch (Throwable e) {
-            return new Outcome(
-                    null,
-                    Outcome.failed("the input cannot be decoded: " + EntityStringValidator.describe(e)).failure,
-                    false);
+            return Outcome.notCalled("the input cannot be decoded: " + EntityStringValidator.describe(e));
         }
         try {
             Command<S, ?> command = handler.run(

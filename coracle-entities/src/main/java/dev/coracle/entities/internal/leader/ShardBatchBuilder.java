@@ -121,9 +121,7 @@ public final class ShardBatchBuilder {
         // batch, which continues after the skipped items.
         if (calls.hasAnswered || queue.hasSkipped || batch.hasChanges()) {
             positions.proposedBasis = head.basis();
-            Batch next = batch.toBatch();
-            tasks.onProposed(next);
-            return Optional.of(next);
+            return Optional.of(batch.toBatch());
         }
         if (!positions.awaitedServices.isEmpty()) {
             wakeMillis = Math.min(wakeMillis, batch.nowMillis + HOLD_MILLIS);

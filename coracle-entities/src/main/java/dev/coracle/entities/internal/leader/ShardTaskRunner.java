@@ -201,7 +201,8 @@ public final class ShardTaskRunner {
         }
         StoredTask task = Objects.requireNonNull(batch.tasks.get(row), "a queue names a task that does not exist");
         boolean hasOwner = batch.timers.hasOwner(row);
-        RunningTaskAttempt<S, I> attempt = new RunningTaskAttempt<>(row, task, type, schemas, environment, limit);
+        RunningTaskAttempt<S, I> attempt =
+                new RunningTaskAttempt<>(row, task, type, handler, schemas, environment, limit);
         synchronized (attempts) {
             if (leaderTerm != turn.term() && leaderTerm != UNKNOWN_TERM) {
                 return false;
@@ -212,7 +213,7 @@ public final class ShardTaskRunner {
                 }
                 attempts.put(task.id(), attempt);
                 wakeIn(type.timeout().toMillis(), batch);
-                attempt.start(handler);
+                attempt.start();
             }
         }
         queue.skipFirst();
@@ -233,8 +234,11 @@ public final class ShardTaskRunner {
         return wakeMillis;
     }
 
-    /** Notes the tasks that a batch adds to the queues. */
-    void onProposed(Batch batch) {
+    /**
+     * Notes the tasks that a batch has added to the queues, and wakes the leader. A batch whose proposal has timed out can
+     * still be applied, after the leader has found nothing to do.
+     */
+    public void onApplied(Batch batch) {
         synchronized (attempts) {
             for (Batch.Write write : queues.isEmpty() ? List.<Batch.Write>of() : batch.writes()) {
                 if (write.key()[0] == RowKeys.TASK_QUEUES && write.value() != null) {
@@ -242,6 +246,7 @@ public final class ShardTaskRunner {
                 }
             }
         }
+        environment.wake();
     }
 
     /** Returns the leader's warnings about the queued tasks. */

@@ -44,6 +44,8 @@ final class TaskOutcomeWriter {
         return stored != null
                 && stored.id() == attempt.task.id()
                 && stored.failures() == attempt.task.failures()
+                // An operator's retry resets the number of failures.
+                && stored.dueMillis() == attempt.task.dueMillis()
                 && batch.timers.hasOwner(attempt.row);
     }
 

@@ -49,7 +49,7 @@ final class TaskQueueScanner {
         position = RowKeys.after(position);
     }
 
-    /** Moves the position back if a batch adds the given key to this queue. */
+    /** Moves the position back if a batch has added the given key to this queue. */
     void onAdded(byte[] key) {
         if (Arrays.equals(key, 0, Math.min(prefix.length, key.length), prefix, 0, prefix.length)
                 && Arrays.compareUnsigned(key, position) < 0) {

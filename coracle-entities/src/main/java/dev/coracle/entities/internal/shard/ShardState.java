@@ -130,6 +130,7 @@ public final class ShardState {
             }
         }
         neighbours.note(group, batch.progress());
+        tasks.onApplied(batch);
         Map<String, Topic<byte[]>> topics = new HashMap<>();
         for (Batch.Emit emit : batch.events()) {
             effects.emit(topics.computeIfAbsent(emit.topic(), name -> Topic.of(name, ENCODED)), emit.event());
