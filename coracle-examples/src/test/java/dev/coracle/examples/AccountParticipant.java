@@ -14,6 +14,7 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityReport;
+import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import dev.coracle.examples.Account.Book;
 import dev.coracle.examples.Account.Booking;
@@ -39,6 +40,9 @@ public final class AccountParticipant implements Side, AutoCloseable {
     private final List<Event<Booking>> published = new CopyOnWriteArrayList<>();
     private volatile CompletableFuture<Boolean> mayPublish = CompletableFuture.completedFuture(true);
     private HostClient client;
+
+    /** The entity type with which hosts start. */
+    EntityType<?> hostedType = Account.TYPE;
 
     public static void main(String[] arguments) {
         new AccountParticipant().serve();
@@ -90,6 +94,12 @@ public final class AccountParticipant implements Side, AutoCloseable {
             case "use keys" -> {
                 return useKeys(account(order[1]), 1);
             }
+            case "book" -> {
+                return account(order[1])
+                        .call(new Book(Long.parseLong(order[2])))
+                        .join()
+                        .toString();
+            }
             case "create work" -> createWork(order[1], order[2]);
             case "retry" -> {
                 for (String id : admin().parked("", 100).join().keys()) {
@@ -115,7 +125,7 @@ public final class AccountParticipant implements Side, AutoCloseable {
     }
 
     private void start(String address, Path directory, String join, long aheadMillis) throws Exception {
-        RaftHostBuilder builder = Account.TYPE
+        RaftHostBuilder builder = hostedType
                 .addTo(RaftHost.builder(), 2)
                 .raftAddress(address)
                 .dataDirectory(directory)

@@ -2,11 +2,19 @@ package dev.coracle.examples;
 
 import static dev.coracle.examples.TillParticipant.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.HostClient;
+import dev.coracle.StartException;
+import dev.coracle.commands.ClusterCommand;
+import dev.coracle.effects.Once;
+import dev.coracle.entities.Entities;
+import dev.coracle.server.EntitiesCommand;
 import dev.coracle.server.testing.Released;
 import dev.coracle.testsupport.Await;
 import dev.coracle.testsupport.Ports;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import picocli.CommandLine;
 
 /**
  * Hosts of a release and of this version run two shards of entities. Each version leads one shard, serves the other's client, and exchanges
@@ -57,18 +66,9 @@ class MixedEntitiesTest {
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
     void eachVersionFinishesTheWorkOfTheOther(Path version) throws Exception {
-        process = Released.start(version, AccountParticipant.class);
-        released = Side.in(process);
-        assertThat(released.perform("origin")).contains("/" + version.getFileName() + "/");
-        start(released, 1, "", 0);
-        start(current, 2, addresses.get(0), 0);
-        start(released, 3, addresses.get(0), 0);
-        onBothSides("connect", addresses.get(0));
-        operator = HostClient.builder()
-                .addresses(addresses)
-                .requestTimeout(PATIENCE)
-                .open();
-        Await.until("three replicas", () -> operator.placement().join().isSettled());
+        startCluster(version, false);
+        released.perform("stop", addresses.get(1));
+        start(current, 2, "", 0);
 
         // Hosts rebalance their leaders after a change, so this may have to be repeated.
         Await.until("the chosen hosts have led throughout", () -> {
@@ -97,6 +97,88 @@ class MixedEntitiesTest {
             awaitDescription(pair.payer, "431 [] []");
             assertEventsMatchBookings(pair.payer);
         }
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("dev.coracle.examples.ReleasedEntitiesTest#releases")
+    void fieldsOfTheReleasesValuesAndCallsCanBeReorderedFromLevel9(Path version) throws Exception {
+        startCluster(version, true);
+        // Host 2 has no shape file, so it yields the leadership of empty shards as well as of shards with values.
+        awaitYield();
+        List<Pair> pairs = createWork();
+        awaitYield();
+
+        current.hostedType = ReorderedAccount.TYPE;
+        released.perform("stop", addresses.get(2));
+        assertThatThrownBy(() -> start(current, 3, "", 0))
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll("the state", "the row of bookings", "cluster require --level 9");
+        current.hostedType = Account.TYPE;
+        start(current, 3, "", 0);
+        released.perform("stop", addresses.get(0));
+        start(current, 1, "", 0);
+        command(new ClusterCommand(), "require", "--level", "9");
+
+        current.hostedType = ReorderedAccount.TYPE;
+        for (int id = 1; id <= addresses.size(); id++) {
+            current.perform("stop", addresses.get(id - 1));
+            start(current, id, "", 0);
+        }
+        lead(2, 2);
+        released.perform("retry");
+        for (Pair pair : pairs) {
+            awaitDescription(pair.payer, "423 [later] []");
+            awaitDescription(pair.payee, "97 [] []");
+            assertThat(released.perform("use keys", pair.payer)).isEqualTo(KEPT_RESULTS);
+            assertThat(released.perform("book", pair.payee, "3")).isEqualTo("Account[cents=100, bookings=4]");
+            assertThat(released.perform("rows", pair.payee)).isEqualTo("[3, 64, 32, 1]");
+            assertThat(Entities.of(operator, ReorderedAccount.TYPE)
+                            .of(pair.payer)
+                            .call(new ReorderedAccount.Book(0, 500), Once.key("paid-1"))
+                            .join())
+                    .isEqualTo(new ReorderedAccount(1, 500));
+        }
+        assertThat(command(new EntitiesCommand(), "migrate", "accounts"))
+                .containsPattern("2 of 2 shards done, \\d+ values read, [1-9]\\d* rewritten, 0 failed")
+                .contains("All declarations of former schemas can be deleted.");
+        assertThat(released.perform("rows", pairs.get(0).payee)).isEqualTo("[3, 64, 32, 1]");
+    }
+
+    /** Starts hosts 1 and 3 on the release. Host 2 starts with an empty directory on either version. */
+    private void startCluster(Path version, boolean isSecondHostCurrent) throws Exception {
+        process = Released.start(version, AccountParticipant.class);
+        released = Side.in(process);
+        assertThat(released.perform("origin")).contains("/" + version.getFileName() + "/");
+        start(released, 1, "", 0);
+        start(isSecondHostCurrent ? current : released, 2, addresses.get(0), 0);
+        start(released, 3, addresses.get(0), 0);
+        onBothSides("connect", addresses.get(0));
+        operator = HostClient.builder()
+                .addresses(addresses)
+                .requestTimeout(PATIENCE)
+                .open();
+        Await.until("three replicas", () -> operator.placement().join().isSettled());
+    }
+
+    private void awaitYield() throws Exception {
+        lead(2, 2);
+        Await.until(
+                "host 2 has yielded",
+                () -> operator.status().join().groups().stream()
+                        .filter(group -> SHARDS.contains(group.name()))
+                        .allMatch(group -> group.leader() == 1 || group.leader() == 3));
+    }
+
+    /** Runs a command of the command line, and returns its output. */
+    private String command(Object command, String... arguments) {
+        StringWriter text = new StringWriter();
+        int status = new CommandLine(command)
+                .setOut(new PrintWriter(text))
+                .setErr(new PrintWriter(text))
+                .execute(Stream.concat(Stream.of(arguments), Stream.of("--at", addresses.get(0)))
+                        .toArray(String[]::new));
+        assertThat(status).as("%s", text).isZero();
+        return text.toString();
     }
 
     private void start(Side side, int id, String join, long aheadMillis) throws Exception {

@@ -18,7 +18,10 @@ public interface SchemaRecordingStateMachine {
          */
         byte @Nullable [] legacyShape();
 
-        /** Returns the bytes that were last passed to {@link #write}, possibly before a restart, or null. */
+        /**
+         * Returns the bytes that were last passed to {@link #write}, possibly before a restart, or null. Returns an
+         * empty array if the host has since started without a replica of the type.
+         */
         byte @Nullable [] read();
 
         /** Replaces the stored bytes. If the file cannot be written, logs a warning and returns normally. */

@@ -148,6 +148,34 @@ class SchemaChangesTest {
                 .migrate(One.Account.class, old -> new Account(BigDecimal.valueOf(Math.toIntExact(old.cents), 2)));
     }
 
+    /** Renames the command whose result is {@code Void}, inserts a field, and fills a new field of a result. */
+    interface Four {
+        record Account(long overdraft, long cents, String fax) {}
+
+        record Receipt(long balance, long fee, long points) {}
+
+        sealed interface Request {}
+
+        record Book(long cents, long fee) implements Request, Command<Account, Receipt> {
+            @Override
+            public Receipt run(Entity<Account> account) {
+                account.set(new Account(0, account.state().cents + cents - fee, null));
+                return new Receipt(account.state().cents, fee, 500);
+            }
+        }
+
+        record Postpone(long cents) implements Request, Command<Account, Void> {
+            @Override
+            public Void run(Entity<Account> account) {
+                return null;
+            }
+        }
+
+        EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Request.class)
+                .tables(One.NOTES, One.FAXES)
+                .renamedClass(Postpone.class, "BookLater");
+    }
+
     private final RedeployableShard shard = new RedeployableShard();
     private Entities<One.Account> one;
 
@@ -258,6 +286,31 @@ class SchemaChangesTest {
                 .isEqualTo(RaftException.Certainty.RETRY);
         assertThat(shard.machine.warnings()).singleElement().asString().contains("\"ann\"", "Account.tier");
         assertThat(shard.deploy(Two.TYPE).of("ann").find().join()).contains(new Two.Account("gold", 1100));
+    }
+
+    @Test
+    void aNewHostReadsAroundAnInsertedFieldAndItsResultSurvivesARollback() {
+        RedeployableShard.Directory old = shard.directory;
+        shard.directory = new RedeployableShard.Directory();
+        shard.deploy(Four.TYPE);
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThat(one.of("ann").call(new One.Book(5, 0), Once.key("k")).join())
+                    .isEqualTo(new One.Receipt(105, 0));
+            shard.directory = old;
+            shard.deploy(One.TYPE);
+        }
+    }
+
+    @Test
+    void aRenamedCommandNeedsItsDeclarationOnlyUntilItsStoredResultsExpire() {
+        one.of("ann").call(new One.BookLater(11), Once.key("k")).join();
+        shard.deliver();
+        Entities<Four.Account> four = shard.deploy(Four.TYPE);
+        assertThat(migrate().neededDeclarations())
+                .containsExactly("BookLater in the request BookLater", "BookLater in the result of BookLater");
+        shard.advance(Duration.ofDays(2));
+        four.of("ann").call(new Four.Postpone(1), Once.key("l")).join();
+        assertThat(migrate().declarationsCanBeDeleted()).isTrue();
     }
 
     @Test

@@ -102,6 +102,27 @@ class ValueConversionTest {
         }
     }
 
+    record Delay(long delay) {}
+
+    record InSeconds(long seconds) {}
+
+    record InMillis(long millis) {}
+
+    @Test
+    void aVersionFromBeforeARenameDoesNotTakeALaterMigrationForAnotherRename() {
+        Version millis = new Version(
+                InMillis.class,
+                migrating(
+                        NONE.renamedField(InSeconds.class, "delay", "seconds"),
+                        InSeconds.class,
+                        InMillis.class,
+                        old -> new InMillis(old.seconds * 1000)));
+        assertThat(millis.read(plain(Delay.class), new Delay(1))).isEqualTo(new InMillis(1000));
+        assertThatThrownBy(() -> plain(Delay.class).read(millis, new InMillis(1000)))
+                .hasMessageContaining("was migrated by a newer version");
+        assertThat(plain(InMillis.class).read(millis, new InMillis(1000))).isEqualTo(new InMillis(1000));
+    }
+
     record Contact(String name, String fax) {}
 
     record Login(String name, String password) {}

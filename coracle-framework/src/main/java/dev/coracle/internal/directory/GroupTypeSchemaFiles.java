@@ -11,6 +11,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -61,9 +62,19 @@ public final class GroupTypeSchemaFiles {
         }
     }
 
-    /** Stores the codec schemas of all types. Called before the first replica starts. */
-    public void store() {
+    /**
+     * Stores the codec schemas of all types, and empties the file {@code schemas-TYPE} of each type that has no replica
+     * on this host. Only replicas keep that file up to date. Called before the first replica starts.
+     */
+    public void store(Set<String> typesWithReplicas) {
         codecs.values().forEach(CodecSchemaFile::store);
+        stores.forEach((type, store) -> {
+            byte[] content = store.read();
+            if (!typesWithReplicas.contains(type)
+                    && (content == null ? store.legacyShape != null : content.length > 0)) {
+                store.write(new byte[0]);
+            }
+        });
     }
 
     /** Calls {@link CodecSchemaFile#onUndecodableData} for the given type. */

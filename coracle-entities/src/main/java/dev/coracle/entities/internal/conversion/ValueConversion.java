@@ -124,7 +124,9 @@ public final class ValueConversion {
         }
         isComplete &= from.migratedFrom.containsAll(to.migratedFrom);
         if (isMigratedFrom(from, to)) {
-            return incompatible(place + " was migrated by a newer version", "Deploy that version again");
+            return incompatible(
+                    place + " was migrated by a newer version",
+                    "Deploy that version again, or declare the fields that were renamed or dropped after it");
         }
         if (from.kind.equals("Void") || (to.kind.equals("Void") && mode == Mode.LENIENT)) {
             isPositional &= from.kind.equals("Void");
@@ -338,12 +340,21 @@ public final class ValueConversion {
         return skippingNull(value -> migration.apply(Objects.requireNonNull(toSource.apply(value))));
     }
 
-    /** Returns true if the writer's type has replaced the reader's type by a migration, which cannot be reversed. */
+    /**
+     * Returns true if the writer's type has replaced the reader's type by a migration, which cannot be reversed. A
+     * reader that lacks the migration may also be a later version that has deleted it. Such a reader has or drops each
+     * of the writer's fields.
+     */
     private static boolean isMigratedFrom(ValueType from, ValueType to) {
+        boolean lacksField = from.kind.equals(ValueType.RECORD)
+                && from.fields.stream()
+                        .anyMatch(field -> !to.droppedFields.contains(field.name())
+                                && to.fields.stream().noneMatch(field::matches));
+        boolean differs =
+                !from.signature().equals(to.signature()) && Collections.disjoint(from.fieldNames(), to.droppedFields);
         return from.migratedFrom.stream()
-                        .anyMatch(source -> !to.migratedFrom.contains(source) && source.containsAll(to.signature()))
-                && !from.signature().equals(to.signature())
-                && Collections.disjoint(from.fieldNames(), to.droppedFields);
+                .filter(source -> !to.migratedFrom.contains(source))
+                .anyMatch(source -> lacksField || (differs && source.containsAll(to.signature())));
     }
 
     private boolean passesTrial(ValueType from, ValueType to, Mode trialMode, Predicate<ValueConversion> test) {

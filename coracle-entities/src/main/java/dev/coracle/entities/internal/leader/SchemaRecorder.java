@@ -6,6 +6,7 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.RecordedSchemas;
 import dev.coracle.entities.internal.schema.SchemaGuard;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -63,12 +64,13 @@ final class SchemaRecorder {
             transfersInTerm = 0;
         }
         RecordedSchemas recorded = schemas.recorded();
-        if (recorded.isEmpty() && hasValues) {
+        // Below the level, a leader of an earlier release may still write the first values of an empty shard.
+        if (recorded.isEmpty() && (hasValues || turn.requiredLevel() < TaggedValue.LEVEL)) {
             recorded = schemas.guard.legacySchemas();
-            if (recorded.isEmpty()) {
-                if (searchesShapeFile(batch, turn)) {
-                    return;
-                }
+            if (recorded.isEmpty() && searchesShapeFile(batch, turn)) {
+                return;
+            }
+            if (recorded.isEmpty() && hasValues) {
                 LOG.warn(
                         "\"{}\" has values of an earlier release, but no replica has that release's shape file. The"
                                 + " values are assumed to have the application's current types",

@@ -41,6 +41,9 @@ final class StoredValueRewriter {
         RowKeys.INBOX, RowKeys.KEPT, RowKeys.PARKED, RowKeys.OWNED, RowKeys.STATE, RowKeys.WAITING
     };
 
+    /** The usage key for stored results without a tag, which do not tell which command they belong to. */
+    private static final String UNTAGGED_OUTCOMES = "untagged outcomes";
+
     private static final int ROWS_PER_SCAN = 256;
     private static final int MAX_LISTED_FAILURES = 5;
 
@@ -123,12 +126,7 @@ final class StoredValueRewriter {
                     visitOwned(row, value);
                 }
             }
-            case RowKeys.KEPT -> {
-                RowValueFormats.Kept kept = RowValueFormats.KEPT.decode(value);
-                if (kept.refusal() == null) {
-                    inUse.add(usageKey(new TaggedValue(kept.result()).schemaId(), SchemaHistory.RESULT));
-                }
-            }
+            case RowKeys.KEPT -> noteOutcome(RowValueFormats.KEPT.decode(value));
             case RowKeys.PARKED ->
                 noteMessage(RowValueFormats.PARKED.decode(value).letter());
             default -> noteMessage(RowValueFormats.LETTER.decode(value));
@@ -233,6 +231,18 @@ final class StoredValueRewriter {
         }
     }
 
+    /** Notes the schemas that a retry needs: the result's schema, and the schema of the command's fingerprint. */
+    private void noteOutcome(RowValueFormats.Kept kept) {
+        ValueSchema command = recorded.schemas.get(kept.commandSchema());
+        if (command == null) {
+            inUse.add(UNTAGGED_OUTCOMES);
+        } else {
+            String name = command.type.fields.get(0).name();
+            inUse.add(usageKey(command.id, SchemaHistory.REQUEST + name));
+            inUse.add(usageKey(new TaggedValue(kept.result()).schemaId(), SchemaHistory.RESULT + name));
+        }
+    }
+
     private void noteMessage(@Nullable Letter message) {
         if (message != null) {
             noteCommand(message.command());
@@ -251,9 +261,16 @@ final class StoredValueRewriter {
         }
     }
 
-    /** Returns the key of a schema in {@link #inUse}. An untagged result does not tell which command it belongs to. */
+    /** Returns the key of a schema in {@link #inUse}. */
     private static String usageKey(long schemaId, String role) {
-        return role.startsWith(SchemaHistory.RESULT) ? SchemaHistory.RESULT + schemaId : role + " " + schemaId;
+        return role + " " + schemaId;
+    }
+
+    private boolean isInUse(Entry entry) {
+        return inUse.contains(usageKey(entry))
+                || (entry.isUntagged()
+                        && inUse.contains(UNTAGGED_OUTCOMES)
+                        && RecordedSchemas.classOf(entry.role()) != null);
     }
 
     private static String usageKey(Entry entry) {
@@ -264,7 +281,7 @@ final class StoredValueRewriter {
         schemas.own.roles(recorded::storedName).forEach(role -> inUse.add(usageKey(role.schema().id, role.name())));
         SchemaHistory before = recorded.history;
         List<Entry> entries = before.entries().stream()
-                .map(entry -> inUse.contains(usageKey(entry)) ? entry : entry.retired())
+                .map(entry -> isInUse(entry) ? entry : entry.retired())
                 .toList();
         List<Long> others =
                 before.versions().stream().filter(id -> id != schemas.own.id).toList();

@@ -47,6 +47,12 @@ record DirectorySchemas(SchemaVersion own, SchemaStore store) {
         return legacy().toHistory(own);
     }
 
+    /** Returns true if the host has had no replica of the type since its last start, and may have missed versions. */
+    boolean hasNoReplicas() {
+        byte[] bytes = store.read();
+        return bytes != null && bytes.length == 0;
+    }
+
     boolean hasRunOwnVersion() {
         return versions().contains(own.id) || legacy().describes(own);
     }
@@ -91,7 +97,7 @@ record DirectorySchemas(SchemaVersion own, SchemaStore store) {
     private @Nullable Content read() {
         byte[] bytes = store.read();
         try {
-            return bytes == null ? null : CODEC.decode(bytes);
+            return bytes == null || bytes.length == 0 ? null : CODEC.decode(bytes);
         } catch (IllegalArgumentException e) {
             warnUnreadable("schemas", e);
             return null;

@@ -114,7 +114,7 @@ public final class RecordedSchemas {
     }
 
     /** Returns the name of the request class that a role belongs to, or null for other roles. */
-    static @Nullable String classOf(String role) {
+    public static @Nullable String classOf(String role) {
         return role.startsWith(SchemaHistory.REQUEST) || role.startsWith(SchemaHistory.RESULT)
                 ? role.substring(role.lastIndexOf(' ') + 1)
                 : null;

@@ -36,7 +36,8 @@ public final class SchemaGuard {
 
     /** Returns why the host must not start, or the empty string if the host may start. */
     public synchronized String startProblem(int level) {
-        if (directory == null) {
+        // Below the level, even a host without replicas is checked, because an earlier release would misread its calls.
+        if (directory == null || (directory.hasNoReplicas() && level >= TaggedValue.LEVEL)) {
             return "";
         }
         RecordedSchemas last;

@@ -112,7 +112,9 @@ public final class ReplicaSet {
         }
         GroupCatalogueState before = Objects.requireNonNullElse(followed, GroupCatalogueState.EMPTY);
         if (followed == null) {
-            files.shapes.store();
+            files.shapes.store(state.groupsOn(root.id()).stream()
+                    .map(row -> row.traits().type())
+                    .collect(Collectors.toSet()));
             factory.warnOfStraySkips(state);
             files.dropAllBut(state.groupsOn(root.id()).stream()
                     .map(row -> Objects.requireNonNull(row.replicaOn(root.id())).key())
