@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
 /** Plants a bug against each {@link Promise}, and runs seeds until one shows it. */
-class EntityBugsTest {
+public class EntityBugsTest {
     private static final int MAX_SEEDS = 100;
     private static final List<Path> FOLDERS =
             List.of(ProjectCopy.mainClasses("entities").get(0), ProjectCopy.testClasses("entities"));
@@ -173,7 +173,7 @@ class EntityBugsTest {
     }
 
     /** All bugs share the framework's classes, which are then compiled only once. */
-    private static ProjectCopy copyWith(Mutant bug) {
+    public static ProjectCopy copyWith(Mutant bug) {
         return new ProjectCopy(
                 FOLDERS,
                 ProjectCopy.compile(FOLDERS, Map.of(bug.file(), bug.plantIn(ProjectCopy.source(bug.file()))))) {
