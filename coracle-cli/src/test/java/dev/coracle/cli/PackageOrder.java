@@ -142,7 +142,18 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
         return new PackageOrder(
                 root + ".entities",
                 List.of("TestEntities"),
-                List.of("format", "rows", "schema", "work", "rule", "leader", "shard", "client", "local"));
+                List.of(
+                        "format",
+                        "conversion",
+                        "rows",
+                        "schema",
+                        "services",
+                        "work",
+                        "rule",
+                        "leader",
+                        "shard",
+                        "client",
+                        "local"));
     }
 
     static PackageOrder ofTestkit(String root) {

@@ -47,8 +47,8 @@ class TroubleshootingGuideTest {
     /** The string literals of the modules that members run. Those that are only split over lines are joined. */
     private static String literals() throws IOException {
         StringBuilder literals = new StringBuilder();
-        try (DirectoryStream<Path> modules =
-                Files.newDirectoryStream(ROOT, "coracle-{node,wal,transport-grpc,framework,store,commands,server}")) {
+        try (DirectoryStream<Path> modules = Files.newDirectoryStream(
+                ROOT, "coracle-{node,wal,transport-grpc,framework,store,entities,commands,server}")) {
             for (Path module : modules) {
                 try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
                     for (Path file : files.filter(Files::isRegularFile).toList()) {

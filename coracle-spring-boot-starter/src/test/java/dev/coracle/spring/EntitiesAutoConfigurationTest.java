@@ -19,16 +19,23 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.testsupport.Ports;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ContextConsumer;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestParam;
@@ -139,6 +146,51 @@ class EntitiesAutoConfigurationTest {
                     .containsExactly(
                             "coracle.keep-keys has no effect on the entities [notes, pageCounts]; use EntityType.keepKeys");
         }
+    }
+
+    /** Swaps the states and commands of the two types. */
+    static class ChangedTypes {
+        @Bean
+        EntityType<Long> first() {
+            return EntityType.of(NOTES.name(), Long.class, CountRequest.class);
+        }
+
+        @Bean
+        EntityType<String> second() {
+            return EntityType.of(COUNTS.name(), String.class, NoteRequest.class);
+        }
+    }
+
+    @Test
+    void thePropertyThatTheErrorPrintsAcceptsTheChangesOfSeveralTypesInOneStart(@TempDir Path folder) {
+        var host = bare.withBean(Caller.class)
+                .withPropertyValues(HOST)
+                .withPropertyValues(
+                        "coracle.raft-address=127.0.0.1:" + Ports.free(),
+                        "coracle.in-memory=false",
+                        "coracle.data-directory=" + folder,
+                        "coracle.host.entity-shards.notes=1",
+                        "coracle.host.entity-shards.pageCounts=1");
+        AtomicInteger keys = new AtomicInteger();
+        ContextConsumer<ApplicationContext> useBothTypes = context -> {
+            String key = "k" + keys.incrementAndGet();
+            Caller caller = context.getBean(Caller.class);
+            assertThat(caller.notes.of(key).call(new Write("hello")).join()).isEqualTo("hello");
+            assertThat(caller.counts.of(key).call(new Count()).join()).isOne();
+        };
+        host.withUserConfiguration(Types.class).run(useBothTypes);
+
+        var changed = host.withUserConfiguration(ChangedTypes.class);
+        AtomicReference<String> advice = new AtomicReference<>();
+        changed.run(context -> {
+            String error = NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure())
+                    .getMessage();
+            assertThat(error).contains("\"notes\"", "\"pageCounts\"");
+            advice.set(error.replaceFirst("(?s).*?start once with (\\S+) set to (\\S+).*", "$1=$2"));
+        });
+        assertThat(advice.get()).startsWith("coracle.accept-codec-shape=shape-");
+        changed.withPropertyValues(advice.get()).run(useBothTypes);
+        changed.run(useBothTypes);
     }
 
     @Test
