@@ -93,7 +93,7 @@ final class EffectMeters {
                 () -> sum(EffectsStatus::waitingMessages));
         gauge(
                 "coracle.effects.parked",
-                "Timers and messages of entities that have failed or are paused.",
+                "Timers, messages and tasks of entities that have failed or are paused.",
                 tags,
                 () -> sum(EffectsStatus::parked));
         gauge(

@@ -18,11 +18,15 @@ import org.jspecify.annotations.Nullable;
  * This class is thread-safe.
  *
  * <p>The keys {@code coracle.kind} and {@code coracle.outcome} have low cardinality, and appear in metrics and traces.
- * The keys {@code coracle.group}, {@code coracle.leader} and {@code coracle.tries} appear only in traces.
+ * The keys {@code coracle.group}, {@code coracle.class}, {@code coracle.leader} and {@code coracle.tries} appear only in
+ * traces.
  *
  * <p>An observation starts on the caller's thread. Its events and its stop are reported on a background thread, so an
  * observation handler that blocks there does not delay any request. If that thread falls 10,000 tasks behind, new
  * requests are not observed until it catches up.
+ *
+ * <p>Each attempt at an entity's task is an observation named {@code coracle.task}, which starts and stops on the thread
+ * of the task's handler.
  */
 public final class RequestObservations implements RequestObserver {
     private static final String OUTCOME = "coracle.outcome";

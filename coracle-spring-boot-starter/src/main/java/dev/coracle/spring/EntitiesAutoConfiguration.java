@@ -33,8 +33,9 @@ class EntitiesAutoConfiguration {
         return new EntitiesBeans(environment);
     }
 
-    @Bean
-    @ConditionalOnBean(RaftHostAutoConfiguration.class)
+    // An application that defines its own host injects this bean as an EntityHost.Container.
+    @Bean(EntityBeanContainer.BEAN_NAME)
+    @ConditionalOnBean(RaftHost.class)
     EntityBeanContainer coracleEntityBeanContainer(ConfigurableApplicationContext context) {
         return new EntityBeanContainer(context);
     }

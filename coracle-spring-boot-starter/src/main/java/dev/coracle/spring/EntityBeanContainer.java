@@ -6,33 +6,43 @@ import dev.coracle.entities.TaskHandler;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.Ordered;
 
 /**
  * Supplies the context's beans to entities, as services and task handlers. The host does not depend on those beans, so they
  * may depend on the host.
  *
- * <p>While the context starts, only finished singletons are looked up. Creating a bean on a shard's thread could otherwise
- * deadlock with the starting thread, which may be waiting for that shard.
+ * <p>A shard's thread never creates a singleton, because the bean's initialization may be slow or may wait for that shard.
+ * While the context starts, only finished singletons are ready. Later, a lazy bean is created on a background thread.
  */
 final class EntityBeanContainer
         implements EntityHost.Container,
                 SmartInitializingSingleton,
                 ApplicationListener<ContextClosedEvent>,
+                Ordered,
                 DisposableBean {
+    static final String BEAN_NAME = "coracleEntityBeanContainer";
+
     private final ConfigurableApplicationContext context;
     private final ConfigurableListableBeanFactory beans;
 
     /** The singletons that have been looked up, which stay available while the context closes. */
     private final Map<Class<?>, Object> singletons = new ConcurrentHashMap<>();
+
+    /** The background lookups of the types that had no finished singleton when a command first asked for them. */
+    private final Map<Class<?>, CompletableFuture<?>> firstLookups = new ConcurrentHashMap<>();
 
     private volatile Map<Task<?, ?>, TaskHandlerBean<?, ?>> handlers = Map.of();
     private volatile boolean isRunning;
@@ -48,18 +58,29 @@ final class EntityBeanContainer
         beans.getBeansOfType(TaskHandlerBean.class).forEach((name, bean) -> {
             if (found.put(bean.task(), bean) != null) {
                 throw new IllegalStateException("the TaskHandlerBean " + name + " is not the only one for the task \""
-                        + bean.task().name() + "\"; remove one of them");
+                        + bean.task().name() + "\"; remove one of them, or give the task types different names");
             }
         });
+        if (!found.isEmpty() && beans.getDependentBeans(BEAN_NAME).length == 0) {
+            LoggerFactory.getLogger(EntityBeanContainer.class)
+                    .warn("no host uses the TaskHandlerBeans; inject the EntityHost.Container bean where you build your"
+                            + " RaftHost, and pass it to EntityHost.of(builder).container");
+        }
         handlers = found;
         isRunning = true;
     }
 
     @Override
     public boolean isReady(Class<?> type) {
-        if (isRunning || singletons.containsKey(type)) {
+        if (singletons.containsKey(type) || (!firstLookups.containsKey(type) && rememberIfFinished(type))) {
             return true;
         }
+        return isRunning
+                && firstLookups.computeIfAbsent(type, this::startLookup).isDone();
+    }
+
+    /** Remembers the only or the primary bean of a type, and returns true, if that bean is a finished singleton. */
+    private boolean rememberIfFinished(Class<?> type) {
         List<String> all = List.of(beans.getBeanNamesForType(type, true, false));
         List<String> names = all.size() == 1
                 ? all
@@ -67,11 +88,22 @@ final class EntityBeanContainer
                         .filter(name -> beans.containsBeanDefinition(name)
                                 && beans.getMergedBeanDefinition(name).isPrimary())
                         .toList();
-        boolean isFinished = names.size() == 1 && beans.containsSingleton(names.get(0));
-        if (isFinished) {
-            singletons.put(type, beans.getBean(names.get(0)));
+        Object bean = names.size() == 1 && beans.containsSingleton(names.get(0)) ? beans.getBean(names.get(0)) : null;
+        // The finished bean can be a proxy that lacks the type that its definition declares.
+        if (!type.isInstance(bean)) {
+            return false;
         }
-        return isFinished;
+        singletons.put(type, bean);
+        return true;
+    }
+
+    private CompletableFuture<?> startLookup(Class<?> type) {
+        return CompletableFuture.runAsync(() -> lookUp(type), task -> {
+            Thread thread = new Thread(null, task, "coracle-service-lookup", 0, false);
+            thread.setContextClassLoader(beans.getBeanClassLoader());
+            thread.setDaemon(true);
+            thread.start();
+        });
     }
 
     @Override
@@ -80,8 +112,20 @@ final class EntityBeanContainer
         if (known != null) {
             return type.cast(known);
         }
+        CompletableFuture<?> first = firstLookups.get(type);
+        if (first != null && first.isCompletedExceptionally()) {
+            // Report the failure to this command, and let the next command start another lookup.
+            firstLookups.remove(type, first);
+            first.join();
+        }
+        return lookUp(type);
+    }
+
+    private <T> @Nullable T lookUp(Class<T> type) {
         T bean = beans.getBeanProvider(type).getIfAvailable();
-        if (bean != null && Stream.of(beans.getBeanNamesForType(type)).allMatch(beans::isSingleton)) {
+        if (bean != null
+                && Stream.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type))
+                        .allMatch(beans::isSingleton)) {
             singletons.put(type, bean);
         }
         return bean;
@@ -104,6 +148,17 @@ final class EntityBeanContainer
         if (event.getApplicationContext().equals(context)) {
             destroy();
         }
+    }
+
+    /** Returns the highest precedence, so that no attempt starts after a shutdown listener has released its resources. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
     }
 
     @Override

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bean that performs the entities' tasks of one type. The starter calls the bean only after all singleton beans exist,
- * so the bean may depend on any other bean, including an {@code Entities} client.
+ * so the bean may depend on any other bean, including an {@code Entities} client. No attempt starts after the context has
+ * begun to close.
  *
  * @param <S> the state type of the entities that start the tasks
  * @param <I> the type of a task's input
