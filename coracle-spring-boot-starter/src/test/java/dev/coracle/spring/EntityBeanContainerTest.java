@@ -205,7 +205,8 @@ class EntityBeanContainerTest {
                 assertThat(use(notes, Preferred.class)).isEqualTo("primary");
                 assertThat(use(notes, Proxied.class)).isEqualTo("advised target");
                 assertThat(List.of(earlyCall, earlyQuery)).noneMatch(CompletableFuture::isDone);
-                assertThat(host.replicas().get("notes/0").effectsStatus().parked()).isZero();
+                assertThat(host.replicas().get("notes/0").effectsStatus().parked())
+                        .isZero();
             };
         }
 
@@ -285,7 +286,8 @@ class EntityBeanContainerTest {
         TaskHandlerBean<String, String> sender(Entities<String> notes) {
             return TaskHandlerBean.of(SEND, (text, attempt) -> {
                 sent.add(text);
-                return new Write(text + " after " + notes.of(attempt.entityKey()).find().join().orElseThrow());
+                return new Write(text + " after "
+                        + notes.of(attempt.entityKey()).find().join().orElseThrow());
             });
         }
     }
@@ -314,7 +316,10 @@ class EntityBeanContainerTest {
                             for (int call = 0; call < 20; call++) {
                                 use(notes, Plain.class);
                             }
-                            pendingTasks.complete(raftHost.replicas().get("notes/0").effectsStatus().tasks());
+                            pendingTasks.complete(raftHost.replicas()
+                                    .get("notes/0")
+                                    .effectsStatus()
+                                    .tasks());
                         }
                     });
                     context.close();
@@ -365,12 +370,14 @@ class EntityBeanContainerTest {
                 .withUserConfiguration(Handler.class);
         try (Warnings warnings = new Warnings()) {
             own.withUserConfiguration(OwnHostWithoutContainer.class)
-                    .run(context -> notes(context).of("a").call(new Send("hello")).join());
+                    .run(context ->
+                            notes(context).of("a").call(new Send("hello")).join());
             own.withUserConfiguration(OwnHost.class).run(context -> {
                 assertThat(use(notes(context), Plain.class)).isEqualTo("plain");
                 awaitState(notes(context), "a", "hello after sending");
             });
-            host.withUserConfiguration(Handler.class).run(context -> assertThat(context).hasNotFailed());
+            host.withUserConfiguration(Handler.class)
+                    .run(context -> assertThat(context).hasNotFailed());
             assertThat(warnings.lines)
                     .filteredOn(line -> line.startsWith("no host uses the TaskHandlerBeans"))
                     .hasSize(1);

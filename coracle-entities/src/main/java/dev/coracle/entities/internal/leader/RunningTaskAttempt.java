@@ -54,6 +54,9 @@ final class RunningTaskAttempt<S, I> implements Runnable {
     private @Nullable Thread thread;
     private @Nullable Outcome outcome;
 
+    /** Whether the outcome has been offered to a batch. Used only on the applier thread. */
+    boolean wasOffered;
+
     RunningTaskAttempt(
             byte[] row,
             StoredTask task,

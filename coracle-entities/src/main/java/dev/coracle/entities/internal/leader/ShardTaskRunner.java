@@ -124,8 +124,11 @@ public final class ShardTaskRunner {
         });
         Iterator<RunningTaskAttempt<?, ?>> next = ended.iterator();
         return () -> {
-            if (next.hasNext()) {
-                outcomes.write(next.next(), batch);
+            boolean isWritten = false;
+            while (!isWritten && next.hasNext()) {
+                RunningTaskAttempt<?, ?> attempt = next.next();
+                attempt.wasOffered = true;
+                isWritten = outcomes.write(attempt, batch);
             }
             return next.hasNext();
         };
@@ -133,7 +136,8 @@ public final class ShardTaskRunner {
 
     /**
      * Times out overdue attempts, and returns the attempts whose outcomes still have to be written. An attempt is forgotten
-     * only once its task's row has changed, because a batch with its outcome may have been rejected.
+     * only once its task's row has changed, because a batch with its outcome may have been rejected. Only the rows of offered
+     * outcomes are read here, because reading all rows would leave the batch no time to write any outcome.
      */
     private List<RunningTaskAttempt<?, ?>> collectEnded(
             List<RunningTaskAttempt<?, ?>> known, UncommittedBatchState batch) {
@@ -146,7 +150,7 @@ public final class ShardTaskRunner {
             }
             if (attempt.outcome() == null) {
                 wakeIn(TimeUnit.NANOSECONDS.toMillis(attempt.deadlineNanos - nowNanos + 999_999), batch);
-            } else if (TaskOutcomeWriter.isCurrent(attempt, batch)) {
+            } else if (!attempt.wasOffered || TaskOutcomeWriter.isCurrent(attempt, batch)) {
                 ended.add(attempt);
             } else {
                 synchronized (attempts) {
@@ -177,7 +181,7 @@ public final class ShardTaskRunner {
         }
         List<TaskQueueScanner> open = new ArrayList<>(pair);
         for (int round = 0; !open.isEmpty(); round++) {
-            if (round == ShardBatchBuilder.MAX_ROUNDS) {
+            if (round == ShardBatchBuilder.MAX_ROUNDS || (round > 0 && turn.isOver())) {
                 wakeIn(1, batch);
                 return;
             }

@@ -49,9 +49,10 @@ final class TaskOutcomeWriter {
                 && batch.timers.hasOwner(attempt.row);
     }
 
-    void write(RunningTaskAttempt<?, ?> attempt, UncommittedBatchState batch) {
+    /** Adds the outcome to the batch and returns true, unless the attempt is no longer current. */
+    boolean write(RunningTaskAttempt<?, ?> attempt, UncommittedBatchState batch) {
         if (!isCurrent(attempt, batch)) {
-            return;
+            return false;
         }
         RunningTaskAttempt.Outcome outcome = Objects.requireNonNull(attempt.outcome());
         StoredTask task = Objects.requireNonNull(batch.tasks.get(attempt.row));
@@ -66,6 +67,7 @@ final class TaskOutcomeWriter {
             batch.tasks.put(attempt.row, task.withAttempts(dueMillis, task.failures() + 1, outcome.failure()));
         }
         note(attempt, outcome.failure(), batch);
+        return true;
     }
 
     private <S, I> void giveUp(
