@@ -51,6 +51,17 @@ class ValueConversionTest {
         return before.migration(new SchemaDeclarations.Migration(source, target, (Function<Object, ?>) function));
     }
 
+    record Photo(byte[] image) {}
+
+    record NewPhoto(byte[] thumbnail, byte[] image) {}
+
+    @Test
+    void byteArraysAreMovedAndAdded() {
+        NewPhoto read = (NewPhoto) plain(NewPhoto.class).read(plain(Photo.class), new Photo(new byte[] {7}));
+        assertThat(read.image()).containsExactly(7);
+        assertThat(read.thumbnail()).isNull();
+    }
+
     record Item(int count, float weight, String name) {}
 
     record Order(long id, Item first, Map<String, Item> items, Set<Short> sizes, String note, int total) {}

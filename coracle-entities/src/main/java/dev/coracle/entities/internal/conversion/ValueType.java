@@ -86,11 +86,12 @@ public final class ValueType {
     }
 
     public boolean isContainer() {
-        return !fields.isEmpty() && !isChoice() && !kind.equals(RECORD);
+        return !isScalar() && !isChoice() && !kind.equals(RECORD);
     }
 
+    /** Returns true for a type whose values have no parts. That includes {@code byte[]}, which has an element type. */
     public boolean isScalar() {
-        return fields.isEmpty() && !isChoice() && !kind.equals(RECORD);
+        return kind.equals("byte[]") || (fields.isEmpty() && !isChoice() && !kind.equals(RECORD));
     }
 
     public boolean isPrimitive() {
