@@ -12,6 +12,7 @@
   <dependencies>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-rocksdb</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-contracts</artifactId><scope>test</scope></dependency>
     <dependency><groupId>dev.coracle</groupId><artifactId>coracle-testkit</artifactId><scope>test</scope></dependency>

@@ -145,6 +145,7 @@ record PackageOrder(String api, List<String> entryPoints, List<String> packages,
                 List.of(
                         "format",
                         "conversion",
+                        "json",
                         "rows",
                         "schema",
                         "services",

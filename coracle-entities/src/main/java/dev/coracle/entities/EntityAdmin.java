@@ -52,6 +52,27 @@ public interface EntityAdmin {
     CompletableFuture<EntityReport> inspect(String key);
 
     /**
+     * Reads the data of one entity as JSON, in the format of the lines of an {@linkplain EntityTransfer export}.
+     *
+     * @return a future that completes with the entity's state, and up to 100 each of its timers, of its tasks, of each table's rows, and
+     *     of its parked and its blocked messages. A line of the kind {@code moreRows} names a table that has more rows
+     */
+    default CompletableFuture<List<String>> inspectAsJson(String key) {
+        throw new UnsupportedOperationException("inspectAsJson");
+    }
+
+    /**
+     * Lists the keys of the entities in the same way as {@link Entities#list}.
+     *
+     * @param after the key after which the page starts, or an empty string for the first page
+     * @param limit the maximum number of entries
+     * @return a future that completes with one page of keys, each with the number of its shard
+     */
+    default CompletableFuture<Page<String, Integer>> keys(String after, int limit) {
+        throw new UnsupportedOperationException("keys");
+    }
+
+    /**
      * Lists the timers and messages that have failed or are paused, and the tasks that were given up (parked work), across all shards.
      *
      * @param after the {@link ParkedWork#id} after which the page starts, or an empty string for the first page

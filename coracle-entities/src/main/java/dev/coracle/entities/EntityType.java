@@ -177,7 +177,8 @@ public interface EntityType<S> {
     /**
      * Registers this entity type and its shards with a host builder.
      *
-     * @param shards the number of shards, which cannot be changed later. Each shard runs one command at a time
+     * @param shards the number of shards, which only an {@linkplain EntityTransfer export and import} can change.
+     *     Each shard runs one command at a time
      * @return the given builder
      */
     default RaftHostBuilder addTo(RaftHostBuilder host, int shards) {

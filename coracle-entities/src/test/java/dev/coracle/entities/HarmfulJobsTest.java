@@ -320,7 +320,8 @@ class HarmfulJobsTest {
     void aSuspicionOfTheEarlierReleasePausesNothing() {
         var end = Progress.Cursor.END;
         var suspicions = List.of(new Progress.Suspicion("Book", 3, START.toEpochMilli()));
-        var stored = new Progress(0, 0, 0, 0, end, end, end, end, null, Progress.NONE.counts(), suspicions, Map.of());
+        var stored =
+                new Progress(0, 0, 0, 0, end, end, end, end, null, Progress.NONE.counts(), suspicions, Map.of(), null);
         first.apply(new Batch(0, stored, List.of(), List.of(), List.of()), log);
         schedule(first, "ann", 0, new Book(1));
         runUntil(1);
@@ -392,8 +393,8 @@ class HarmfulJobsTest {
         twice.deploy(account -> List.of("a", "b").forEach(key -> account.send(TYPE, key, twice)));
         // Begins near both limits, to save time.
         var end = Progress.Cursor.END;
-        var crowded =
-                new Progress(0, 0, 0, 99_000, end, end, end, end, null, Progress.NONE.counts(), List.of(), Map.of());
+        var crowded = new Progress(
+                0, 0, 0, 99_000, end, end, end, end, null, Progress.NONE.counts(), List.of(), Map.of(), null);
         first.apply(new Batch(0, crowded, List.of(), List.of(), List.of()), log);
         first.apply(
                 new Letter("a", EntitySchema.of(TYPE).requests().encode(twice), "b", "accounts", "", null, null, 10),

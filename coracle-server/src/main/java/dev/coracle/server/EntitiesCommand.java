@@ -5,9 +5,11 @@ import dev.coracle.RaftException;
 import dev.coracle.commands.OptionsFromEnvironment;
 import dev.coracle.commands.RaftClientOptions;
 import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.server.internal.base.Terminal;
 import dev.coracle.server.internal.entities.EntityPrinter;
+import dev.coracle.server.internal.entities.EntityValues;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -31,7 +33,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
         name = "entities",
-        header = "Inspects and migrates entities, and manages their timers and messages.",
+        header = "Inspects, migrates, exports and imports entities, and manages their pending work.",
         description = {
             "",
             "  coracle entities show accounts alice --at HOST:PORT",
@@ -43,13 +45,18 @@ import picocli.CommandLine.Spec;
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
             EntitiesCommand.Show.class,
+            EntitiesListCommand.class,
             EntitiesCommand.Parked.class,
             EntitiesCommand.Repeat.class,
             EntitiesCommand.Discard.class,
             EntitiesCommand.Pause.class,
             EntitiesCommand.Resume.class,
             EntitiesCommand.Paused.class,
-            EntitiesCommand.Migrate.class
+            EntitiesCommand.Migrate.class,
+            EntitiesTransferCommand.Export.class,
+            EntitiesTransferCommand.Import.class,
+            EntitiesTransferCommand.Freeze.class,
+            EntitiesTransferCommand.Unfreeze.class
         })
 public final class EntitiesCommand {
     @Option(
@@ -102,8 +109,12 @@ public final class EntitiesCommand {
             }
         }
 
-        int fail(String text) {
+        void note(String text) {
             spec.commandLine().getErr().println(spec.root().name() + ": " + Terminal.visible(text.codePoints()));
+        }
+
+        int fail(String text) {
+            note(text);
             return ExitCode.SOFTWARE;
         }
     }
@@ -123,7 +134,7 @@ public final class EntitiesCommand {
 
     @Command(
             name = "show",
-            description = "Prints an entity's shard, state, timers and parked work.",
+            description = "Prints an entity's shard, state, tables, timers, tasks and parked work.",
             preprocessor = OptionsFromEnvironment.class)
     static final class Show extends Report {
         @Parameters(
@@ -134,7 +145,14 @@ public final class EntitiesCommand {
 
         @Override
         void print(EntityAdmin admin, EntityPrinter printer) throws IOException {
-            printer.print(admin.inspect(key).join());
+            EntityReport report = admin.inspect(key).join();
+            EntityValues values;
+            try {
+                values = EntityValues.of(admin.inspectAsJson(key).join());
+            } catch (CompletionException e) {
+                values = EntityValues.unavailable(RaftException.of(e));
+            }
+            printer.print(report, values);
         }
     }
 

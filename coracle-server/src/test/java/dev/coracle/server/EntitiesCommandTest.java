@@ -16,6 +16,7 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
+import dev.coracle.entities.Table;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.RaftMetrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -24,9 +25,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.math.BigDecimal;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,6 +46,9 @@ class EntitiesCommandTest {
     private static final String HOSTILE = "a\u001b[2J\nforged\u009b";
     private static final EntityType<Note> TYPE =
             EntityType.of("notes", Note.class, Request.class).replicas(1);
+    private static final EntityType<Note> PRICED = EntityType.of("priced", Note.class, Request.class)
+            .tables(Table.of("prices", Long.class, BigDecimal.class))
+            .replicas(1);
     private static final Semaphore FINISHED = new Semaphore(0);
 
     private static RaftHost host;
@@ -87,7 +94,8 @@ class EntitiesCommandTest {
                         0L, Codec.int64(), (state, command) -> new ValueStateMachine.Next<>(state, command)),
                 Codec.int64(),
                 Codec.int64());
-        host = TYPE.addTo(RaftHost.builder(), 1)
+        host = TYPE.addTo(PRICED.addTo(RaftHost.builder(), 2), 1)
+                .shards("other-name", plain, 1)
                 .shards("plain", plain, 1)
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(folder)
@@ -119,6 +127,39 @@ class EntitiesCommandTest {
     private static void begin(String key) throws InterruptedException {
         Entities.of(host, TYPE).of(key).call(new Begin(), Once.key("k")).join();
         FINISHED.acquire();
+    }
+
+    @Test
+    void anOperatorImportsListsShowsAndExports(@TempDir Path folder) throws Exception {
+        StringBuilder lines = new StringBuilder();
+        for (String key : List.of("b", "a", "c")) {
+            lines.append("{'key':'" + key + "','state':{'text':'hello'}}\n");
+        }
+        for (int row = 0; row <= 100; row++) {
+            lines.append("{'kind':'row','key':'a','table':'prices','rowKey':" + row + ",'value':0.10}\n");
+        }
+        lines.append("{'kind':'timer','key':'a','name':'t','time':'2999-01-01 01:00:00+01','command':{'Finish':{}}}");
+        Path input = Files.writeString(folder.resolve("in"), lines.toString().replace('\'', '"'));
+        assertThat(run(1, "import priced " + input + "x")).contains("no such file");
+        assertThat(run(0, "import priced " + input)).contains("105 items");
+
+        assertThat(run(0, "list priced --limit 2").lines()).startsWith("a", "b").hasSize(3);
+        assertThat(json("list priced --after b")).hasToString("{\"keys\":[\"c\"],\"moreKeys\":false}");
+        assertThat(run(0, "show priced a")).contains("table prices:", "  99: 0.10", "It has more rows");
+        JsonNode shown = json("show priced a");
+        assertThat(shown.at("/stateValue/text").asText()).isEqualTo("hello");
+        assertThat(shown.at("/tables/prices/rows")).hasSize(100);
+        assertThat(shown.at("/timers/0/commandValue")).hasToString("{\"Finish\":{}}");
+
+        Path output = folder.resolve("out");
+        run(0, "freeze");
+        assertThat(host.status("priced/1").orElseThrow().warnings()).anyMatch(text -> text.contains("frozen"));
+        assertThat(run(0, "export priced " + output)).contains("Exported 105 items");
+        assertThat(Files.readString(output)).contains("\"otherTypes\":[\"notes\"]", "2999-01-01T00:00:00Z", ":0.10}");
+        assertThat(run(1, "export priced " + output)).contains("exists already");
+        assertThat(run(1, "import priced " + output)).contains("is not empty");
+        assertThat(run(1, "unfreeze")).contains("--force");
+        run(0, "unfreeze --force");
     }
 
     @Test

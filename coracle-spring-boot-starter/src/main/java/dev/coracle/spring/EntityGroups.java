@@ -45,7 +45,8 @@ record EntityGroups(List<GroupType<?, ?, ?>> types, Consumer<RaftHostBuilder> se
     }
 
     static IllegalArgumentException lacksShards(String type) {
-        return new IllegalArgumentException(PROPERTY + "." + type
-                + ": is missing; set it to the number of that type's shards, such as 16, which cannot change later");
+        return new IllegalArgumentException(
+                PROPERTY + "." + type
+                        + ": is missing; set it to the number of that type's shards, such as 16, which only an export and import can change");
     }
 }

@@ -15,7 +15,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  *     one host, which share one port and one data directory.
  * @param shards Number of shards, by GroupType name. A type without a number runs as a single group. The numbers can
  *     never be changed.
- * @param entityShards Number of shards, by EntityType name. The numbers can never be changed.
+ * @param entityShards Number of shards, by EntityType name. Changing a number needs an export and an import.
  * @param zone Failure domain of this host, such as its availability zone. Groups whose type has a replica count are
  *     spread over the zones.
  * @param leaderZone Preferred zone for the leaders of the groups that are spread over zones.

@@ -7,9 +7,12 @@ import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.TransferRequest;
 import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.json.ExportLineJson;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +29,32 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                 key,
                 new Input.Inspect(key, EntityValueCodec.REPORTS.checksum()),
                 answer -> EntityValueCodec.REPORTS.read(answer.orThrow(), answer));
+    }
+
+    @Override
+    public CompletableFuture<List<String>> inspectAsJson(String key) {
+        return send(
+                        EntityStringValidator.entityKey(key),
+                        new TransferRequest.ReadStatus(),
+                        answer -> TransferRequest.Status.CODEC.decode(answer.orThrow()))
+                .thenCompose(status -> send(
+                                key,
+                                new TransferRequest.ShowEntity(status.version(), key),
+                                answer -> TransferRequest.Step.CODEC.decode(answer.orThrow()))
+                        .thenApply(step -> new ExportLineJson(status.schemas()).toStrings(step.items())));
+    }
+
+    @Override
+    public CompletableFuture<Page<String, Integer>> keys(String after, int limit) {
+        // With any schema ID but 0, the leader returns the states without converting them.
+        return MergedShardResultPage.of(
+                        router, new Input.ListStates(after, limit, 0, 1), Mode.QUERY, null, (state, answer) -> 0, limit)
+                .thenApply(merged -> new Page<>(
+                        merged.rows().stream()
+                                .map(row -> RowKeys.textAt(row.key(), 1))
+                                .map(key -> new Page.Entry<>(key, router.shardOf(key)))
+                                .toList(),
+                        merged.hasMore()));
     }
 
     @Override

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Input
         permits Batch,
                 Letter,
+                TransferRequest,
                 Input.Call,
                 Input.Ask,
                 Input.Find,

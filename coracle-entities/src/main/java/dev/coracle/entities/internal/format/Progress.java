@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param parked the number of timers and messages that are set aside because they failed or are paused
  * @param counts the row counts that the shard's status reports
  * @param suspicions the paused command classes, each listed at most once
+ * @param fence null unless the shard is frozen or has had an import, which needs level 9
  */
 public record Progress(
         long lastId,
@@ -28,7 +29,8 @@ public record Progress(
         @Nullable Mark mark,
         Counts counts,
         List<Suspicion> suspicions,
-        Map<String, TaskCounts> tasks) {
+        Map<String, TaskCounts> tasks,
+        @Nullable ShardFence fence) {
     public static final Progress NONE = new Progress(
             0,
             0,
@@ -41,7 +43,8 @@ public record Progress(
             null,
             new Counts(0, 0, 0, 0),
             List.of(),
-            Map.of());
+            Map.of(),
+            null);
 
     /**
      * The maximum number of an entity's blocked messages whose sizes are added to {@code takenBytes}. Messages are

@@ -30,9 +30,14 @@ public final class RowValueFormats {
      *
      * @param fingerprint the command's checksum and length, used to detect that a different command reuses the key
      * @param commandSchema the ID of the schema of the checksummed bytes, or 0 for the schema of untagged commands
+     * @param importedSchema that schema itself if the outcome was imported from another version, and otherwise null
      */
     public record Kept(
-            long fingerprint, byte[] result, @Nullable Problem refusal, long commandSchema) {}
+            long fingerprint,
+            byte[] result,
+            @Nullable Problem refusal,
+            long commandSchema,
+            byte @Nullable [] importedSchema) {}
 
     /**
      * The bounds of one entity's queue of messages that are waiting behind a failed or paused message.

@@ -2,6 +2,7 @@ package dev.coracle.entities.internal.format;
 
 import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine.StoredWork;
+import java.util.Objects;
 
 /**
  * The row that holds an entity shard's metadata. Every log entry updates this row.
@@ -26,12 +27,16 @@ public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, 
         long bytes = receivedBytes - progress.takenBytes();
         return progress.counts().inLines() <= Progress.LINE_PREFIX
                 ? bytes
-                : Math.min(bytes, (received - progress.counts().taken()) * (receivedBytes / received));
+                : Math.min(bytes, (received - progress.counts().taken()) * (receivedBytes / Math.max(1, received)));
     }
 
     /** Returns true if a command has ever stored a state, a timer or a result in the shard. */
     public boolean hasStoredValues() {
         return progress.lastId() > 0;
+    }
+
+    public ShardFence fence() {
+        return Objects.requireNonNullElse(progress.fence(), ShardFence.NONE);
     }
 
     public StoredWork storedWork() {

@@ -55,13 +55,20 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
             return true;
         }
         try {
-            ValueSchema original =
-                    schemas.find(kept.commandSchema(), SchemaHistory.REQUEST + schemas.untaggedNameOf(request));
+            ValueSchema original = schemaOf(kept, SchemaHistory.REQUEST + schemas.untaggedNameOf(request), schemas);
             return asSent(request, schemas).matches(original, kept)
                     || of(request, schemas).matches(original, kept);
         } catch (Throwable undecodable) {
             return false;
         }
+    }
+
+    /** Returns the schema of a stored outcome's command. {@code role} matters only if the outcome has no schema ID. */
+    static @Nullable ValueSchema schemaOf(RowValueFormats.Kept kept, String role, ShardSchemas schemas) {
+        byte[] imported = kept.importedSchema();
+        return imported == null
+                ? schemas.find(kept.commandSchema(), role)
+                : ValueSchema.withId(kept.commandSchema(), () -> imported);
     }
 
     /**

@@ -17,6 +17,7 @@ import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.format.TransferRequest;
 import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
@@ -52,6 +53,12 @@ record EntityAdminHandler(
         if (request instanceof Input.Inspect inspect) {
             return EntityValueCodec.REPORTS.answer(
                     EntityValueCodec.REPORTS.encode(report(inspect.key())), inspect.shape());
+        }
+        if (request instanceof TransferRequest transfer) {
+            return new ShardTransferHandler(schemas, batch, paused).answer(transfer, turn);
+        }
+        if (request instanceof Input.Unpark && batch.fence.isClosed()) {
+            return batch.fence.rejection();
         }
         if (request instanceof Input.ListParked list) {
             byte[] all = RowKeys.all(RowKeys.PARKED);
@@ -104,7 +111,7 @@ record EntityAdminHandler(
         return listPaused();
     }
 
-    private static Answer levelTooLow(String operation, String harm) {
+    static Answer levelTooLow(String operation, String harm) {
         return Answer.of(Problem.refused(
                 "level-too-low",
                 operation + " needs level 9, because a leader of an earlier release " + harm

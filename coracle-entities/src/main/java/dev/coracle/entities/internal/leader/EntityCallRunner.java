@@ -93,6 +93,9 @@ final class EntityCallRunner {
                                     + " was already used by another command; give each command a key of its own");
             return refusal == null ? respond(call, kept.result()) : Answer.of(refusal);
         }
+        if (batch.fence.isClosed()) {
+            return batch.fence.rejection();
+        }
         CommandChangeBuffer draft = new CommandChangeBuffer(batch);
         Answer outcome = rules.run(
                 new EntityHandlerRunner.Order(
@@ -127,7 +130,8 @@ final class EntityCallRunner {
                         command.checksum(),
                         usesTags ? outcome.value() : new TaggedValue(outcome.value()).value(),
                         outcome.problem(),
-                        usesTags ? command.schema().id : 0)));
+                        usesTags ? command.schema().id : 0,
+                        null)));
         batch.chores.expireAfter(schemas.type.keyTime(), row);
     }
 }

@@ -1,6 +1,7 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Input;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -85,12 +87,16 @@ public final class ShardBatchBuilder {
         PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group), schemas.own);
         EntityCallRunner calls = new EntityCallRunner(
                 turn, batch, rules, new EntityAdminHandler(schemas, group, batch, queue, rules, paused), schemas);
-        List<BooleanSupplier> sources = new ArrayList<>(List.of(
-                calls::step,
-                batch.chores::step,
-                tasks.begin(batch, head.progress().tasks(), paused.names, turn)));
+        boolean isClosed = batch.fence.isClosed();
+        BooleanSupplier outcomes = tasks.begin(
+                batch, head.progress().tasks(), isClosed ? Set.of(EntityAdmin.ALL_CLASSES) : paused.names, turn);
+        // A closed shard keeps the outcomes of running attempts in memory, so that its tasks stay unchanged.
+        List<BooleanSupplier> sources = new ArrayList<>(
+                isClosed
+                        ? List.of(calls::step, () -> ShardTransferHandler.queueReceivedMessage(batch))
+                        : List.of(calls::step, batch.chores::step, outcomes));
         long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
-        if (!turn.isHeld()) {
+        if (!turn.isHeld() && !isClosed) {
             if (suspects == null || suspects.term != turn.term()) {
                 suspects = new PoisonJobSuspectTracker(turn.term(), head, batch.nowMillis);
                 positions = new JobQueueScanCursors();

@@ -24,6 +24,13 @@ public interface RowSource {
         return value == null ? null : codec.decode(value);
     }
 
+    /** Returns the first key with {@code from <= key < end}, or null if there is none. */
+    default byte @Nullable [] firstKey(byte[] from, byte[] end) {
+        List<byte[]> found = new ArrayList<>(1);
+        scan(from, end, false, (key, value) -> !found.add(key));
+        return found.isEmpty() ? null : found.get(0);
+    }
+
     /**
      * Reads the rows of a range up to a count or size limit. Each value is replaced by the result of {@code mapper}.
      */

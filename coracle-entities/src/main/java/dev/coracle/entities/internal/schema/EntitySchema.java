@@ -133,6 +133,15 @@ public final class EntitySchema<S> implements EntityType<S> {
         return listedTables;
     }
 
+    /** Returns the listed table with the given name, or throws an {@code IllegalArgumentException}. */
+    public TableSchema<?, ?> tableNamed(String table) {
+        return listedTables.stream()
+                .filter(listed -> listed.name().equals(table))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "table: " + EntityStringValidator.quoted(table) + " must be one of " + listedTables));
+    }
+
     public int replicaCount() {
         return replicaCount;
     }

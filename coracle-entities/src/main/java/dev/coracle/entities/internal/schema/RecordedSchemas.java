@@ -155,6 +155,17 @@ public final class RecordedSchemas {
         return codec == null || codec.conversionFrom(schema, Mode.STRICT).isPositional();
     }
 
+    /** Returns true if untagged commands and their results have the same bytes in this version's schemas. */
+    public boolean hasCurrentUntaggedCommands() {
+        return untagged.entrySet().stream().allMatch(role -> {
+            String name = classOf(role.getKey());
+            SchemaVersion.RequestClass request = name == null ? null : own.classNamed(name);
+            return name == null
+                    || (request != null && !request.isCommand())
+                    || isPositional(role.getKey(), role.getValue());
+        });
+    }
+
     /**
      * Returns the history in which this version is the current one.
      *

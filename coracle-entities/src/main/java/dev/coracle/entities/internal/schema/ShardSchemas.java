@@ -105,6 +105,27 @@ public final class ShardSchemas {
         return decode(rowsOf(table), SchemaHistory.ROW + recorded.storedName(table), stored);
     }
 
+    /** Decodes a row's key that has a tag. */
+    public Object decodeRowKey(String table, byte[] tagged) {
+        return decode(Objects.requireNonNull(own.tables.get(table), table).keys(), "", tagged);
+    }
+
+    /**
+     * Converts a tagged result to the current schema. If this version does not have the command's class, the result keeps
+     * its schema, in an inline tag.
+     */
+    public byte[] toCurrentResult(String commandClass, byte[] result) {
+        TaggedValue tagged = new TaggedValue(result);
+        SchemaVersion.RequestClass command = own.classNamed(commandClass);
+        ValueSchema writer = writerOf(tagged, "", own.state.schema);
+        if (command == null) {
+            return writer.inline(tagged.value());
+        }
+        VersionedCodec codec = command.result();
+        return TaggedValue.byId(
+                codec.schema.id, codec.plain.encode(codec.decode(tagged.value(), writer, Mode.LENIENT)));
+    }
+
     public Object decodeRequest(byte[] stored) {
         return decode(own.requests, new TaggedValue(stored).isTagged() ? "" : roleOfRequest(stored), stored);
     }

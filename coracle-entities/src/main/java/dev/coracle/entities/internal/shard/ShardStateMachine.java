@@ -13,6 +13,7 @@ import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.Problem;
 import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.ShardFence;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -48,7 +49,8 @@ public interface ShardStateMachine
 
     @Override
     default Answer query(Input request) {
-        return state().queries.answer(request);
+        ShardFence fence = state().head().fence();
+        return fence.isImporting() ? fence.rejection() : state().queries.answer(request);
     }
 
     @Override
@@ -110,6 +112,10 @@ public interface ShardStateMachine
                                 : " were paused by an operator. To continue,")
                         + " run `coracle entities resume`");
         return Stream.of(
+                        Stream.of(state().head().fence())
+                                .filter(ShardFence::isClosed)
+                                .map(ShardFence::reason)
+                                .toList(),
                         pauses.toList(),
                         state().schemas.warnings(),
                         state().tasks.warnings(state().head().progress().tasks()))

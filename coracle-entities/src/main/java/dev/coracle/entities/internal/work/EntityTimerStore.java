@@ -22,6 +22,10 @@ public final class EntityTimerStore {
         this.count = count;
     }
 
+    public long count() {
+        return count;
+    }
+
     public void put(byte[] row, RowValueFormats.Timer timer) {
         remove(row);
         rows.put(row, RowValueFormats.TIMER.encode(timer));

@@ -58,12 +58,17 @@ public final class ExpiredRowSweeper {
         }
         index.remove(due.timeMillis(), due.id());
         if (due.row()[0] == RowKeys.KEPT) {
-            rows.delete(due.row());
-            keys--;
+            removeKey(due.row());
         } else {
             sweep(due.row());
         }
         return true;
+    }
+
+    /** Removes an idempotency key's row. The caller removes the key's entry in the index. */
+    public void removeKey(byte[] row) {
+        rows.delete(row);
+        keys--;
     }
 
     private void sweep(byte[] from) {

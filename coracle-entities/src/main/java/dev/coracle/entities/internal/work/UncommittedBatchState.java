@@ -4,6 +4,7 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
@@ -27,6 +28,7 @@ public final class UncommittedBatchState {
     public final ExpiredRowSweeper chores;
     public final long nowMillis;
     public Progress.@Nullable Mark mark;
+    public ShardFence fence;
     public final List<Progress.Suspicion> suspicions;
     public final DueTimeIndex timerIndex;
     public final DueTimeIndex retryIndex;
@@ -48,6 +50,7 @@ public final class UncommittedBatchState {
         this.nowMillis = nowMillis;
         lastId = before.lastId();
         mark = before.mark();
+        fence = head.fence();
         suspicions = new ArrayList<>(before.suspicions());
         rows = new UncommittedRowOverlay(applied);
         timerIndex = new DueTimeIndex(RowKeys.TIMERS, before.timers(), rows, nowMillis);
@@ -128,6 +131,7 @@ public final class UncommittedBatchState {
                 mark,
                 new Progress.Counts(timers.count, chores.keys, inbox.taken, lines.count),
                 List.copyOf(suspicions),
-                tasks.counts);
+                tasks.counts,
+                fence.equals(ShardFence.NONE) ? null : fence);
     }
 }

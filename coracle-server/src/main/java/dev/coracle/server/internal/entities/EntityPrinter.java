@@ -11,13 +11,14 @@ import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.server.internal.base.Terminal;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.Locale;
 
 /** Prints entities and parked work as lines, or as one JSON object in ASCII. */
 public record EntityPrinter(PrintWriter out, boolean isJson) {
-    public void print(EntityReport entity) throws JsonProcessingException {
+    public void print(EntityReport entity, EntityValues values) throws JsonProcessingException {
         if (isJson) {
-            json(toJson(entity));
+            json(values.addTo(toJson(entity)));
             return;
         }
         line("key: " + entity.key());
@@ -30,6 +31,7 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
         if (entity.timers().hasMore()) {
             line("It has more timers.");
         }
+        values.toLines().forEach(this::line);
         entity.parked().values().forEach(this::describe);
         if (entity.parked().hasMore()) {
             line("It has more parked work.");
@@ -44,6 +46,17 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
         } else {
             parked.values().forEach(this::describe);
             parked.next().ifPresent(last -> line("There is more; give the last id to --after."));
+        }
+    }
+
+    /** Prints one key per line, or the keys as a JSON object. */
+    public void printKeys(List<String> keys, boolean hasMore) throws JsonProcessingException {
+        if (isJson) {
+            ObjectNode node = JsonNodeFactory.instance.objectNode();
+            keys.forEach(node.putArray("keys")::add);
+            json(node.put("moreKeys", hasMore));
+        } else {
+            keys.forEach(this::line);
         }
     }
 

@@ -1,0 +1,91 @@
+package dev.coracle.entities;
+
+import dev.coracle.HostClient;
+import dev.coracle.entities.internal.client.ClusterFreezer;
+import dev.coracle.entities.internal.client.EntityExporter;
+import dev.coracle.entities.internal.client.EntityImporter;
+import dev.coracle.entities.internal.client.TransferShards;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.function.LongConsumer;
+
+/**
+ * Exports entities as JSON Lines, imports such files, and pauses all writes for a consistent export. The application's
+ * classes are not needed. If the hosts use {@code certificateRoles}, the client needs an administrator's certificate.
+ *
+ * <p>All methods block, use constant memory, and can be called again after a failure. They throw an {@link IOException}
+ * with the reason for a failure, or the exceptions of {@link HostClient#shards} if a type cannot be looked up. Streams
+ * are not closed. This class is thread-safe.
+ */
+public final class EntityTransfer {
+    /**
+     * The outcome of an export or import. Later versions may add record components.
+     *
+     * @param items the number of states, table rows, timers, tasks, idempotency keys and messages in the file
+     * @param isFrozen whether the entity type is frozen
+     */
+    public record Summary(long items, boolean isFrozen) {}
+
+    private final HostClient client;
+    private final ClusterFreezer freezer;
+
+    private EntityTransfer(HostClient client) {
+        this.client = client;
+        freezer = new ClusterFreezer(client);
+    }
+
+    /** Returns the export and import operations of the cluster that the client is connected to. */
+    public static EntityTransfer of(HostClient client) {
+        return new EntityTransfer(client);
+    }
+
+    /**
+     * Freezes all entity types of the cluster, so that they run no commands, timers, messages or tasks. Queries keep working.
+     * The cluster must require format level 9.
+     *
+     * @return descriptions of the events and messages that are still in transit. Call this method again until the list is
+     *     empty
+     */
+    public List<String> freeze() throws IOException {
+        return freezer.freeze(newId());
+    }
+
+    /**
+     * Lets all entity types of the cluster run commands again.
+     *
+     * @param force whether to unfreeze even if a type was exported during the freeze, or if an import is missing
+     */
+    public void unfreeze(boolean force) throws IOException {
+        freezer.unfreeze(force);
+    }
+
+    /**
+     * Writes all data of an entity type to a stream. The export is a consistent snapshot only if the type is frozen.
+     *
+     * @param progress receives the number of items written so far, and must return quickly
+     */
+    public Summary exportTo(String type, OutputStream out, LongConsumer progress) throws IOException {
+        return new EntityExporter(TransferShards.of(client, type), freezer::obstacles).writeTo(out, progress);
+    }
+
+    /**
+     * Loads an export, or a file of keys and states, into an empty entity type. The type serves no requests until an
+     * import has succeeded. If the file was exported during a freeze, the type is frozen afterward. The cluster must
+     * require format level 9.
+     *
+     * @param allowUnfrozen whether to accept a file that was exported without a freeze
+     * @param progress receives the number of items read so far, and must return quickly
+     */
+    public Summary importFrom(String type, InputStream in, boolean allowUnfrozen, LongConsumer progress)
+            throws IOException {
+        return new EntityImporter(TransferShards.of(client, type), in, newId()).run(allowUnfrozen, progress);
+    }
+
+    /** Returns a negative random number, which is never 0 and always has the same encoded length. */
+    private static long newId() {
+        return Long.MIN_VALUE + (new SecureRandom().nextLong() >>> 2);
+    }
+}

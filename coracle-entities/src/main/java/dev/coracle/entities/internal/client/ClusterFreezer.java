@@ -1,0 +1,157 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.HostClient;
+import dev.coracle.PlacementStatus;
+import dev.coracle.RaftException;
+import dev.coracle.effects.EffectsStatus;
+import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.ShardFence.Freeze;
+import dev.coracle.entities.internal.format.TransferRequest.Status;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Freezes and unfreezes all entity types of a cluster. They are frozen together, because they exchange messages. */
+public record ClusterFreezer(HostClient client) {
+    /** Freezes all types unless they are frozen already, and returns the {@linkplain #obstacles obstacles}. */
+    public List<String> freeze(long id) throws IOException {
+        Map<TransferShards, List<Status>> types = entityTypes();
+        if (types.isEmpty()) {
+            throw new IOException("the cluster has no entity types");
+        }
+        // A shard that is not frozen may have run commands, so an export of the earlier freeze is outdated.
+        if (fencesOf(types).anyMatch(fence -> fence.freeze() == null)) {
+            for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+                List<String> others = types.keySet().stream()
+                        .map(TransferShards::type)
+                        .filter(name -> !name.equals(type.getKey().type()))
+                        .toList();
+                type.getKey()
+                        .changeFences(
+                                type.getValue(),
+                                fence -> fence.hasImportedFreeze()
+                                        ? fence
+                                        : fence.withFreeze(new Freeze(id, others, false)));
+            }
+        }
+        return obstacles();
+    }
+
+    /** Returns the reasons why the entities' rows do not contain all of their data yet, or may still change. */
+    public List<String> obstacles() throws IOException {
+        Map<TransferShards, List<Status>> types = entityTypes();
+        Set<String> found = new LinkedHashSet<>();
+        types.forEach((shards, statuses) -> {
+            if (statuses.stream().anyMatch(status -> status.fence().freeze() == null)) {
+                found.add(shards.type() + " is not frozen");
+            }
+        });
+        // Look twice, because a rejected message can move to the outbox of a shard that the first pass has already
+        // read.
+        for (int pass = 0; pass < 2 && found.isEmpty(); pass++) {
+            for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+                addUndelivered(type.getKey(), type.getValue(), found);
+            }
+        }
+        for (TransferShards shards : found.isEmpty() ? types.keySet() : Set.<TransferShards>of()) {
+            if (shards.statuses().stream().anyMatch(Status::hasInbox)) {
+                found.add(shards.type() + " is still queuing received messages");
+            }
+        }
+        return List.copyOf(found);
+    }
+
+    private void addUndelivered(TransferShards shards, List<Status> statuses, Set<String> found) throws IOException {
+        List<EffectsStatus> all = RetriedRequest.awaitAll(
+                statuses.size(),
+                shard -> new RetriedRequest<>(shards.nameOf(shard), client.effects(shards.nameOf(shard))::status));
+        for (int shard = 0; shard < all.size(); shard++) {
+            for (EffectsStatus.Backlog backlog : all.get(shard).backlogs()) {
+                found.add(shards.nameOf(shard) + " has " + backlog.count()
+                        + (backlog.kind() == EffectsStatus.Kind.EVENTS
+                                ? " unpublished events of "
+                                : " undelivered messages to ")
+                        + backlog.name() + (backlog.problem().isEmpty() ? "" : ": " + backlog.problem()));
+            }
+            // The framework stores a message to a deleted recipient as a timer until it has returned the message.
+            if (all.get(shard).timers() > statuses.get(shard).timers()) {
+                found.add(shards.nameOf(shard) + " is still taking back undeliverable messages");
+            }
+        }
+    }
+
+    /** Unfreezes all types. Unless forced, refuses if that would lose data or run timers and messages in two clusters. */
+    public void unfreeze(boolean isForced) throws IOException {
+        Map<TransferShards, List<Status>> types = entityTypes();
+        for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+            for (Status status : isForced ? List.<Status>of() : type.getValue()) {
+                requireSafeToUnfreeze(type.getKey().type(), status.fence(), types);
+            }
+        }
+        for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+            type.getKey().changeFences(type.getValue(), fence -> fence.withFreeze(null));
+        }
+    }
+
+    private static void requireSafeToUnfreeze(String type, ShardFence fence, Map<TransferShards, List<Status>> types)
+            throws IOException {
+        Freeze freeze = fence.freeze();
+        if (fence.isImporting()) {
+            throw new IOException(type + ": " + fence.reason());
+        } else if (freeze != null && freeze.isExported()) {
+            throw new IOException(type + " was exported during this freeze, so another cluster may run its timers and"
+                    + " messages. If no cluster takes over that export, add --force");
+        } else if (freeze != null && fence.hasImportedFreeze()) {
+            List<String> missing = new ArrayList<>(freeze.otherTypes());
+            types.forEach((shards, statuses) -> {
+                if (statuses.stream().allMatch(status -> belongsTo(freeze, status.fence()))) {
+                    missing.remove(shards.type());
+                }
+            });
+            if (!missing.isEmpty()) {
+                throw new IOException(type + " was frozen together with " + missing + ". Import their exports of that"
+                        + " same freeze first. If this cluster does not need their data, add --force");
+            }
+        }
+    }
+
+    private static boolean belongsTo(Freeze freeze, ShardFence fence) {
+        return (fence.freeze() != null && fence.freeze().id() == freeze.id())
+                || (fence.lastImport() != null && fence.lastImport().freezeId() == freeze.id());
+    }
+
+    private static Stream<ShardFence> fencesOf(Map<TransferShards, List<Status>> types) {
+        return types.values().stream().flatMap(List::stream).map(Status::fence);
+    }
+
+    /** Returns the statuses of all sets of shards that contain entities. */
+    private Map<TransferShards, List<Status>> entityTypes() throws IOException {
+        Map<TransferShards, List<Status>> types = new LinkedHashMap<>();
+        for (PlacementStatus.Group group :
+                new RetriedRequest<>("the hosts", client::placement).await().groups()) {
+            if (!group.name().endsWith("/0")) {
+                continue;
+            }
+            try {
+                TransferShards shards = TransferShards.of(client, group.name().replace("/0", ""));
+                types.put(shards, shards.statuses());
+            } catch (RaftException e) {
+                // The lookup is refused if the group type has another name than the shards, as no entity type has.
+                if (e.kind() != RaftException.Kind.REFUSED) {
+                    throw e;
+                }
+            } catch (IOException e) {
+                if (!Objects.toString(e.getMessage()).contains("the group takes no calls")) {
+                    throw e;
+                }
+            }
+        }
+        return types;
+    }
+}

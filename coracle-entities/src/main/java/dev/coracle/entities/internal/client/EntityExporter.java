@@ -1,0 +1,159 @@
+package dev.coracle.entities.internal.client;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import dev.coracle.entities.EntityTransfer;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.ExportLine;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.TransferRequest;
+import dev.coracle.entities.internal.format.TransferRequest.Status;
+import dev.coracle.entities.internal.json.ExportLineJson;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.LongConsumer;
+
+/** Writes the export of one entity type by merging the pages of its shards. Holds one page per shard in memory. */
+public final class EntityExporter {
+    /** Checks that the cluster's entities cannot change, and have no events or messages in transit. */
+    public interface FreezeCheck {
+        /** Returns the reasons why that is not the case. */
+        List<String> obstacles() throws IOException;
+    }
+
+    private static final int MAX_LISTED_FAILURES = 5;
+
+    private final TransferShards shards;
+    private final FreezeCheck freezeCheck;
+    private final List<String> listedFailures = new ArrayList<>();
+    private long items;
+    private long failures;
+
+    public EntityExporter(TransferShards shards, FreezeCheck freezeCheck) {
+        this.shards = shards;
+        this.freezeCheck = freezeCheck;
+    }
+
+    public EntityTransfer.Summary writeTo(OutputStream file, LongConsumer progress) throws IOException {
+        List<Status> statuses = shards.statuses();
+        ShardFence.Freeze freeze = statuses.get(0).fence().freeze();
+        for (Status status : statuses) {
+            ShardFence.Freeze own = status.fence().freeze();
+            if (status.fence().isImporting()) {
+                throw new IOException(shards.type() + ": " + status.fence().reason());
+            } else if (own == null ? freeze != null : freeze == null || own.id() != freeze.id()) {
+                throw new IOException(shards.type() + " is only partly frozen; run `coracle entities freeze` or"
+                        + " `coracle entities unfreeze` again");
+            }
+        }
+        if (freeze != null) {
+            requireCompleteFreeze();
+        }
+        Status first = statuses.get(0);
+        ExportLineJson json = new ExportLineJson(first.schemas());
+        try (JsonGenerator out = ExportLineJson.newGenerator(file)) {
+            json.write(
+                    new ExportLine.Header(
+                            ExportLine.Header.VERSION,
+                            shards.type(),
+                            freeze == null
+                                    ? null
+                                    : new ExportLine.Frozen(
+                                            HexFormat.of().toHexDigits(freeze.id()), freeze.otherTypes()),
+                            statuses.stream()
+                                    .flatMap(status -> status.paused().stream())
+                                    .distinct()
+                                    .sorted()
+                                    .toList(),
+                            first.schemas()),
+                    out);
+            writeItems(first.version(), json, out, progress);
+            if (failures > 0) {
+                throw new IOException(
+                        "the export is incomplete, because " + failures + " items cannot be converted. The"
+                                + " file has a line of the kind \"unconvertible\" for each. Deploy a version that can convert"
+                                + " them, and export again. The first are " + String.join("; ", listedFailures));
+            }
+            if (freeze != null) {
+                confirm(freeze);
+            }
+            json.write(new ExportLine.End(items), out);
+        }
+        return new EntityTransfer.Summary(items, freeze != null);
+    }
+
+    private void writeItems(long version, ExportLineJson json, JsonGenerator out, LongConsumer progress)
+            throws IOException {
+        Queue<ShardPages> open = new PriorityQueue<>(
+                Comparator.comparing((ShardPages pages) -> pages.page.getFirst().row(), Arrays::compareUnsigned)
+                        .thenComparingInt(pages -> pages.shard));
+        for (int shard = 0; shard < shards.router().shards(); shard++) {
+            new ShardPages(shard, version).addUnlessFinished(open);
+        }
+        for (ShardPages next = open.poll(); next != null; next = open.poll()) {
+            ExportLine line = ExportLine.CODEC.decode(next.page.removeFirst().value());
+            json.write(line, out);
+            if (line instanceof ExportLine.Unconvertible failure && failures++ < MAX_LISTED_FAILURES) {
+                listedFailures.add(EntityStringValidator.quoted(failure.key()) + ", " + failure.error());
+            }
+            progress.accept(++items);
+            next.addUnlessFinished(open);
+        }
+    }
+
+    private void requireCompleteFreeze() throws IOException {
+        List<String> obstacles = freezeCheck.obstacles();
+        if (!obstacles.isEmpty()) {
+            throw new IOException("the freeze is incomplete, so an export would lose data: " + obstacles.get(0)
+                    + ". Run `coracle entities freeze` until it succeeds");
+        }
+    }
+
+    /** Checks that the freeze has lasted throughout the export, and records that another cluster may take over. */
+    private void confirm(ShardFence.Freeze freeze) throws IOException {
+        requireCompleteFreeze();
+        List<Status> statuses = shards.statuses();
+        if (!statuses.stream()
+                .map(status -> status.fence().freeze())
+                .allMatch(now -> now != null && now.id() == freeze.id())) {
+            throw new IOException(shards.type() + " was unfrozen during the export; export it again");
+        }
+        var exported = new ShardFence.Freeze(freeze.id(), freeze.otherTypes(), true);
+        shards.changeFences(statuses, fence -> fence.hasImportedFreeze() ? fence : fence.withFreeze(exported));
+    }
+
+    /** The unwritten items of one shard. */
+    private final class ShardPages {
+        final Deque<Listing.Item> page = new ArrayDeque<>();
+        final int shard;
+        private final long version;
+        private byte[] cursor = RowKeys.all(RowKeys.STATE);
+
+        ShardPages(int shard, long version) {
+            this.shard = shard;
+            this.version = version;
+        }
+
+        void addUnlessFinished(Queue<ShardPages> open) throws IOException {
+            while (page.isEmpty() && cursor.length > 0) {
+                TransferRequest.Step step = shards.step(shard, new TransferRequest.ExportPage(version, cursor))
+                        .await();
+                page.addAll(step.items());
+                cursor = step.cursor();
+            }
+            if (!page.isEmpty()) {
+                open.add(this);
+            }
+        }
+    }
+}

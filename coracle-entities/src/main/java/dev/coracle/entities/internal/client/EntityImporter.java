@@ -1,0 +1,257 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.entities.EntityTransfer;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.ExportLine;
+import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.ShardFence.Import;
+import dev.coracle.entities.internal.format.ShardFence.Phase;
+import dev.coracle.entities.internal.format.TransferRequest;
+import dev.coracle.entities.internal.format.TransferRequest.Status;
+import dev.coracle.entities.internal.json.ExportLineJson;
+import dev.coracle.entities.internal.json.JsonInput;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Imports one file into an entity type. The import closes all shards, clears what an earlier run has left, loads the items,
+ * marks all shards as loaded, and opens them. Opening shard 0 commits the import: a later run then only opens the others.
+ */
+public final class EntityImporter {
+    /** The size of the items in one request. Each shard has one request in flight, and buffers the next one. */
+    private static final int REQUEST_BYTES = 48 << 10;
+
+    /** The maximum size of an item, which allows for the keys and schemas around a value of the maximum size. */
+    private static final int MAX_ITEM_BYTES = Batch.MAX_COMMAND_BYTES + (256 << 10);
+
+    private final TransferShards shards;
+    private final long runId;
+    private final JsonInput in;
+    private final List<Status> before;
+    private final ExportLineJson json;
+
+    /** Prepares an import. {@code runId} must be a random number. */
+    public EntityImporter(TransferShards shards, InputStream file, long runId) throws IOException {
+        this.shards = shards;
+        this.runId = runId;
+        in = new JsonInput(file);
+        before = shards.statuses();
+        json = new ExportLineJson(before.get(0).schemas());
+    }
+
+    public EntityTransfer.Summary run(boolean allowsUnfrozen, LongConsumer progress) throws IOException {
+        ExportLine first = nextLine();
+        ExportLine.Header header = first instanceof ExportLine.Header found ? found : null;
+        if (header != null) {
+            check(header, allowsUnfrozen);
+        }
+        Import earlier = before.get(0).fence().lastImport();
+        boolean isCommitted = earlier != null && earlier.phase() == Phase.COMPLETE;
+        if (before.stream()
+                .anyMatch(status -> status.fence().isImporting()
+                        ? isCommitted
+                                && status.fence()
+                                        .isIn(Objects.requireNonNull(earlier).runId(), Phase.LOADED)
+                        : !status.isEmpty())) {
+            if (earlier != null && isCommitted && earlier.checksum() == in.checksum()) {
+                return open(earlier.runId());
+            }
+            reopenUnloadedShards();
+            throw new IOException(shards.type() + " is not empty, and an import never merges with existing data."
+                    + " Import into a new cluster"
+                    + (isCommitted ? ", or give the file of the earlier import to finish that import" : ""));
+        }
+        try {
+            shards.changeFences(before, fence -> fence.withImport(new Import(runId, Phase.LOADING, 0, 0, 0)));
+        } catch (IOException e) {
+            reopenUnloadedShards();
+            throw e;
+        }
+        try {
+            load(header, header == null ? first : nextLine(), progress);
+            markLoaded(header == null ? null : header.frozen());
+            return open(runId);
+        } catch (IOException e) {
+            throw new IOException(
+                    e.getMessage() + ". The import is unfinished, and " + shards.type()
+                            + " serves no requests until you run the import again",
+                    e);
+        }
+    }
+
+    private void check(ExportLine.Header header, boolean allowsUnfrozen) throws IOException {
+        if (!header.type().equals(shards.type())) {
+            throw atLine("type: the file is an export of " + header.type() + ", not of " + shards.type()
+                    + ". To rename the type, change this field");
+        } else if (header.frozen() == null && !allowsUnfrozen) {
+            throw new IOException(
+                    "the file was exported without a freeze, so it may lack later writes, and messages and"
+                            + " events that were in transit. Run `coracle entities freeze` and export again, or add"
+                            + " --allow-unfrozen if an approximate copy is enough");
+        }
+    }
+
+    /** Opens the shards that a run has closed before it found data in another shard. */
+    private void reopenUnloadedShards() throws IOException {
+        List<Status> statuses = shards.statuses();
+        if (statuses.stream()
+                .anyMatch(status -> !status.isEmpty() && !status.fence().isImporting())) {
+            shards.changeFences(statuses, fence -> {
+                Import run = fence.lastImport();
+                return run != null && run.phase() == Phase.LOADING && run.items() == 0 ? fence.withImport(null) : fence;
+            });
+        }
+    }
+
+    private void load(ExportLine.@Nullable Header header, @Nullable ExportLine first, LongConsumer progress)
+            throws IOException {
+        for (int shard = 0; shard < before.size(); shard++) {
+            for (byte[] cursor = RowKeys.all(RowKeys.OWNED); cursor.length > 0; progress.accept(0)) {
+                cursor = shards.step(shard, new TransferRequest.ClearImport(runId, cursor))
+                        .await()
+                        .cursor();
+            }
+            for (String commandClass : header == null ? List.<String>of() : header.paused()) {
+                shards.send(shard, new Input.Pause(commandClass), classes -> classes)
+                        .await();
+            }
+        }
+        List<ShardQueue> queues =
+                IntStream.range(0, before.size()).mapToObj(ShardQueue::new).toList();
+        long items = 0;
+        ExportLine line = first;
+        for (; line instanceof ExportLine.Item item; line = nextLine()) {
+            queues.get(shards.router().shardOf(item.key())).add(item);
+            progress.accept(++items);
+        }
+        if (line instanceof ExportLine.Header || (line != null && nextLine() != null)) {
+            throw atLine("kind: a header must be the first line, and an end the last; import one file at a time");
+        } else if (line == null && header != null) {
+            throw atLine("the file has no line of the kind \"end\", so it is truncated, or its export has failed");
+        } else if (line instanceof ExportLine.End end && end.items() != null && end.items() != items) {
+            throw atLine("items: is " + end.items() + ", but the file has " + items
+                    + ". If you have added or removed lines on purpose, remove this field");
+        }
+        for (ShardQueue queue : queues) {
+            queue.sendWhileAbove(0);
+        }
+    }
+
+    private void markLoaded(ExportLine.@Nullable Frozen frozen) throws IOException {
+        long checksum = in.checksum();
+        long freezeId = frozen == null ? 0 : HexFormat.fromHexDigitsToLong(frozen.id());
+        shards.changeFences(
+                statusesOf(runId),
+                fence -> new ShardFence(
+                        frozen == null ? fence.freeze() : new ShardFence.Freeze(freezeId, frozen.otherTypes(), false),
+                        new Import(runId, Phase.LOADED, importOf(fence).items(), checksum, freezeId)));
+    }
+
+    private EntityTransfer.Summary open(long run) throws IOException {
+        List<Status> statuses = statusesOf(run);
+        shards.changeFences(statuses, fence -> {
+            Import loaded = importOf(fence);
+            return fence.withImport(
+                    new Import(run, Phase.COMPLETE, loaded.items(), loaded.checksum(), loaded.freezeId()));
+        });
+        return new EntityTransfer.Summary(
+                statuses.stream()
+                        .mapToLong(status -> importOf(status.fence()).items())
+                        .sum(),
+                statuses.get(0).fence().freeze() != null);
+    }
+
+    private List<Status> statusesOf(long run) throws IOException {
+        List<Status> statuses = shards.statuses();
+        if (statuses.stream()
+                .map(status -> status.fence().lastImport())
+                .anyMatch(last -> last == null || last.runId() != run)) {
+            throw new IOException("another import has replaced this one");
+        }
+        return statuses;
+    }
+
+    private static Import importOf(ShardFence fence) {
+        return Objects.requireNonNull(fence.lastImport());
+    }
+
+    private @Nullable ExportLine nextLine() throws IOException {
+        Map<String, @Nullable Object> object = in.next();
+        try {
+            return object == null ? null : json.read(object);
+        } catch (IllegalArgumentException e) {
+            throw atLine(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private IOException atLine(String problem) {
+        return new IOException("line " + in.line() + ": " + problem);
+    }
+
+    private record NumberedItem(long line, byte[] bytes) {}
+
+    /** The items that one shard has not confirmed yet. */
+    private final class ShardQueue {
+        private final int shard;
+        private final Deque<NumberedItem> unconfirmed = new ArrayDeque<>();
+        private long unconfirmedBytes;
+        private long confirmed;
+        private @Nullable RetriedRequest<TransferRequest.Step> inFlight;
+
+        ShardQueue(int shard) {
+            this.shard = shard;
+        }
+
+        void add(ExportLine.Item item) throws IOException {
+            byte[] bytes = ExportLine.CODEC.encode(item);
+            if (bytes.length > MAX_ITEM_BYTES) {
+                throw atLine("its value has " + bytes.length + " bytes, must not exceed " + Batch.MAX_COMMAND_BYTES
+                        + "; move a part of the value into a table");
+            }
+            unconfirmed.add(new NumberedItem(in.line(), bytes));
+            unconfirmedBytes += bytes.length;
+            if (inFlight == null && unconfirmedBytes >= REQUEST_BYTES) {
+                send();
+            }
+            sendWhileAbove(2L * REQUEST_BYTES);
+        }
+
+        /** Waits until at most the given number of bytes are unconfirmed. */
+        void sendWhileAbove(long bytes) throws IOException {
+            while (unconfirmedBytes > bytes) {
+                TransferRequest.Step step = (inFlight == null ? send() : inFlight).await();
+                inFlight = null;
+                for (; confirmed < step.stored(); confirmed++) {
+                    unconfirmedBytes -= unconfirmed.removeFirst().bytes.length;
+                }
+                if (!step.failure().isEmpty()) {
+                    throw new IOException("line " + unconfirmed.getFirst().line + ": " + step.failure());
+                }
+            }
+        }
+
+        private RetriedRequest<TransferRequest.Step> send() {
+            List<byte[]> items = new ArrayList<>();
+            long bytes = 0;
+            for (var next = unconfirmed.iterator(); next.hasNext() && bytes < REQUEST_BYTES; ) {
+                items.add(next.next().bytes);
+                bytes += items.get(items.size() - 1).length;
+            }
+            inFlight = shards.step(
+                    shard, new TransferRequest.ImportItems(before.get(0).version(), runId, confirmed, items));
+            return inFlight;
+        }
+    }
+}

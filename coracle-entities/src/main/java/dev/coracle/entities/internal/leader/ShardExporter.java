@@ -1,0 +1,340 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine.Turn;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.ExportLine;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.TransferRequest.Step;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.TableSchema;
+import dev.coracle.entities.internal.schema.VersionedCodec;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one page of a shard's export, with the values in the current schemas. The order of the items depends only on the
+ * data, so the merged pages of any number of shards give the same file.
+ */
+final class ShardExporter {
+    /** The kinds of rows in the order of the file. Each state is followed by its entity's timers, tasks and table rows. */
+    private static final List<Byte> SECTIONS =
+            List.of(RowKeys.STATE, RowKeys.KEPT, RowKeys.PARKED, RowKeys.WAITING, RowKeys.INBOX);
+
+    /** The size at which a page ends between two entities. It is small, because a caller holds a page of each shard. */
+    private static final int PAGE_BYTES = 64 << 10;
+
+    /** The size of an entity's timers and table rows at which a page ends within that entity. */
+    private static final int ENTITY_BYTES = 256 << 10;
+
+    private static final int ROWS_PER_SCAN = 256;
+    private static final int MAX_SHOWN = 100;
+    private static final byte[] FINISHED = {};
+
+    private final ShardSchemas schemas;
+    private final UncommittedBatchState batch;
+    private final boolean hasCurrentUntaggedCommands;
+    private final List<Listing.Item> items = new ArrayList<>();
+    private byte[] sortKey = {};
+    private long bytes;
+
+    ShardExporter(ShardSchemas schemas, UncommittedBatchState batch) {
+        this.schemas = schemas;
+        this.batch = batch;
+        hasCurrentUntaggedCommands = schemas.recorded().hasCurrentUntaggedCommands();
+    }
+
+    /** Returns the next page. The cursor is the next row to read, or the last row read of an unfinished entity. */
+    Step page(byte[] cursor, Turn<?, ?> turn) {
+        byte[] from = cursor;
+        if (cursor[0] == RowKeys.OWNED) {
+            String key = RowKeys.entityOf(cursor);
+            setSortKey(RowKeys.state(key));
+            byte[] last = batch.timers.hasOwner(cursor) ? addOwned(key, RowKeys.numberOf(cursor), cursor, false) : null;
+            return step(last == null ? RowKeys.after(RowKeys.state(key)) : last);
+        }
+        for (byte kind : SECTIONS.subList(SECTIONS.indexOf(cursor[0]), SECTIONS.size())) {
+            from = from[0] == kind ? from : RowKeys.all(kind);
+            Listing found;
+            do {
+                found = read(from, RowKeys.all(kind), ROWS_PER_SCAN, PAGE_BYTES);
+                for (Listing.Item item : found.items()) {
+                    setSortKey(item.row());
+                    byte[] last = visit(item.row(), item.value(), false);
+                    from = RowKeys.after(item.row());
+                    if (last != null || bytes >= PAGE_BYTES || turn.isOver()) {
+                        return step(last == null ? from : last);
+                    }
+                }
+            } while (found.hasMore());
+        }
+        return step(FINISHED);
+    }
+
+    /** Returns an entity's state, and the first of its timers, of its tasks, of each table's rows, and of its waiting messages. */
+    Step show(String key) {
+        byte[] state = batch.rows.get(RowKeys.state(key));
+        if (state != null) {
+            visit(RowKeys.state(key), state, true);
+        }
+        for (byte[] prefix : List.of(RowKeys.of(RowKeys.PARKED, key), RowKeys.of(RowKeys.WAITING, key))) {
+            read(prefix, prefix, MAX_SHOWN, ENTITY_BYTES)
+                    .items()
+                    .forEach(item -> visit(item.row(), item.value(), true));
+        }
+        return step(FINISHED);
+    }
+
+    private Step step(byte[] cursor) {
+        return new Step(items, cursor, 0, "");
+    }
+
+    private Listing read(byte[] from, byte[] prefix, int limit, int fullBytes) {
+        return batch.rows.list(from, RowKeys.end(prefix), false, limit, fullBytes, (row, value) -> value);
+    }
+
+    private void setSortKey(byte[] row) {
+        sortKey = ByteBuffer.allocate(1 + row.length)
+                .put((byte) SECTIONS.indexOf(row[0]))
+                .put(row)
+                .array();
+    }
+
+    /** Adds the items of one row. Returns the last row read if the page must end within an entity, or else null. */
+    private byte @Nullable [] visit(byte[] row, byte[] value, boolean isShown) {
+        switch (row[0]) {
+            case RowKeys.STATE -> {
+                String key = RowKeys.textAt(row, 1);
+                RowValueFormats.State state = RowValueFormats.STATE.decode(value);
+                byte[] stored = state.value();
+                add(
+                        key,
+                        "the state",
+                        () -> new ExportLine.State(
+                                key, current(schemas.own.state, stored, () -> schemas.decodeState(stored))));
+                return addOwned(key, state.incarnation(), null, isShown);
+            }
+            case RowKeys.KEPT -> add(RowKeys.entityOf(row), "an idempotency key", () -> keptOutcome(row, value));
+            case RowKeys.PARKED -> {
+                RowValueFormats.Parked parked = RowValueFormats.PARKED.decode(value);
+                Letter letter = parked.letter();
+                if (letter != null) {
+                    add(letter.to(), "the parked message " + RowKeys.workIdOf(row), () -> message(letter, parked));
+                }
+            }
+            default -> {
+                Letter letter = RowValueFormats.LETTER.decode(value);
+                add(letter.to(), "a waiting message", () -> message(letter, null));
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Adds an entity's timers, tasks and table rows that follow the row {@code after}. Returns the last row read if the page is
+     * full, or null if the entity is finished.
+     */
+    private byte @Nullable [] addOwned(String key, long incarnation, byte @Nullable [] after, boolean isShown) {
+        long fullBytes = bytes + ENTITY_BYTES;
+        Comparator<String> byCurrentName = Comparator.comparing((String stored) ->
+                        Objects.requireNonNullElse(schemas.recorded().tableStoredAs(stored), stored))
+                .thenComparing(Comparator.naturalOrder());
+        List<String> tables = storedTables(key, incarnation);
+        tables.sort(byCurrentName);
+        for (String stored : tables) {
+            byte[] prefix = RowKeys.table(key, incarnation, stored);
+            boolean isWork = RowKeys.isTimer(prefix) || RowKeys.isTask(prefix);
+            int order = after == null ? 1 : byCurrentName.compare(stored, RowKeys.tableOf(after));
+            String table = isWork ? "" : schemas.recorded().tableStoredAs(stored);
+            if (order < 0 || schemas.recorded().dropsTable(stored)) {
+                continue;
+            } else if (table == null) {
+                add(new ExportLine.Unconvertible(
+                        key, "the table " + stored + ": this version does not have the table"));
+                continue;
+            }
+            byte[] from = after != null && order == 0 ? RowKeys.after(after) : prefix;
+            Listing found = read(from, prefix, isShown ? MAX_SHOWN : Integer.MAX_VALUE, ENTITY_BYTES);
+            int count = 0;
+            for (; count < found.items().size() && bytes < fullBytes; count++) {
+                addOwnedRow(key, table, prefix, found.items().get(count));
+            }
+            boolean hasMore = found.hasMore() || count < found.items().size();
+            if (!isShown && (hasMore || bytes >= fullBytes)) {
+                return count == 0 ? after : found.items().get(count - 1).row();
+            } else if (hasMore && !isWork) {
+                add(new ExportLine.MoreRows(key, table));
+            }
+        }
+        return null;
+    }
+
+    /** Returns the names in the row keys of an entity's tables. Timers and tasks are stored as tables too. */
+    private List<String> storedTables(String key, long incarnation) {
+        List<String> names = new ArrayList<>();
+        byte[] end = RowKeys.of(RowKeys.OWNED, key, incarnation + 1);
+        byte[] row = batch.rows.firstKey(RowKeys.of(RowKeys.OWNED, key, incarnation), end);
+        while (row != null) {
+            names.add(RowKeys.tableOf(row));
+            row = batch.rows.firstKey(RowKeys.end(RowKeys.table(key, incarnation, RowKeys.tableOf(row))), end);
+        }
+        return names;
+    }
+
+    private void addOwnedRow(String key, String table, byte[] prefix, Listing.Item row) {
+        if (RowKeys.isTask(prefix)) {
+            addTask(key, RowKeys.nameOfTask(row.row()), StoredTask.CODEC.decode(row.value()));
+            return;
+        } else if (RowKeys.isTimer(prefix)) {
+            String name = RowKeys.nameOfTimer(row.row());
+            RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(row.value());
+            ExportLine.Parking parked = parking(batch.parking.get(new WorkId(key, timer.id())));
+            add(
+                    key,
+                    "the timer " + name,
+                    () -> new ExportLine.Timer(
+                            key, name, Instant.ofEpochMilli(timer.timeMillis()), command(timer.command()), parked));
+            return;
+        }
+        TableSchema<?, ?> listed = schemas.type.tableNamed(table);
+        SchemaVersion.TableCodecs codecs = Objects.requireNonNull(schemas.own.tables.get(table));
+        Object rowKey = listed.keyOf(prefix, row.row());
+        add(
+                key,
+                "the row " + rowKey + " of " + table,
+                () -> new ExportLine.Row(
+                        key,
+                        table,
+                        TaggedValue.byId(
+                                codecs.keys().schema.id, codecs.keys().plain.encode(rowKey)),
+                        current(codecs.rows(), row.value(), () -> schemas.decodeRow(table, row.value()))));
+    }
+
+    private void addTask(String key, String name, StoredTask task) {
+        if (schemas.own.dropsTask(task.type())) {
+            return;
+        }
+        add(key, "the task " + name, () -> {
+            Object input = schemas.decodeTaskInput(task);
+            return new ExportLine.Task(
+                    key,
+                    name,
+                    Objects.requireNonNull(schemas.own.taskNamed(task.type())).name(),
+                    schemas.encode(Objects.requireNonNull(schemas.own.inputOfTask(task.type())), input),
+                    task.idempotencyKey(),
+                    Instant.ofEpochMilli(task.startedMillis()),
+                    task.isParked() ? null : Instant.ofEpochMilli(task.dueMillis()),
+                    task.failures(),
+                    task.reason());
+        });
+    }
+
+    private ExportLine.Item keptOutcome(byte[] row, byte[] value) {
+        RowValueFormats.Kept kept = RowValueFormats.KEPT.decode(value);
+        String key = RowKeys.entityOf(row);
+        String commandClass = null;
+        String formerSchema = null;
+        byte[] result = kept.refusal() == null ? kept.result() : null;
+        if (kept.commandSchema() != 0) {
+            ValueSchema schema = Objects.requireNonNull(CommandFingerprint.schemaOf(kept, "", schemas));
+            commandClass = schemas.own.currentName(schema.type.fields.get(0).name());
+            SchemaVersion.RequestClass own = schemas.own.classNamed(commandClass);
+            formerSchema = own != null && own.schema().id == schema.id
+                    ? null
+                    : Base64.getEncoder().encodeToString(schema.bytes);
+            result = result == null ? null : schemas.toCurrentResult(commandClass, result);
+        } else if (!hasCurrentUntaggedCommands) {
+            throw new IllegalArgumentException(
+                    "it was stored before level 9, and the commands have changed since. Wait until it has expired");
+        }
+        return new ExportLine.IdempotencyKey(
+                key,
+                RowKeys.textAt(row, RowKeys.of(RowKeys.KEPT, key).length),
+                HexFormat.of().toHexDigits(kept.fingerprint()),
+                commandClass,
+                formerSchema,
+                result,
+                ExportLine.Refused.of(kept.refusal()));
+    }
+
+    private ExportLine.Item message(Letter letter, RowValueFormats.@Nullable Parked parked) {
+        byte[] refund = letter.refund();
+        if (refund != null && letter.fromType().equals(schemas.own.typeName)) {
+            refund = sentCommand(refund);
+        } else if (refund != null && schemas.usesTags() && !new TaggedValue(refund).isTagged()) {
+            throw new IllegalArgumentException(
+                    "its compensating command was sent before level 9. Let the message run, or discard it");
+        }
+        return new ExportLine.Message(
+                letter.to(),
+                letter.from(),
+                letter.fromType(),
+                letter.fromShards().isEmpty() ? null : letter.fromShards(),
+                sentCommand(letter.command()),
+                refund,
+                ExportLine.Refused.of(letter.reason()),
+                letter.doublings(),
+                parking(parked));
+    }
+
+    /** Leaves a message's command in its sender's schema, because only a later version may be able to read it. */
+    private byte[] sentCommand(byte[] command) {
+        return new TaggedValue(command).isInline() ? command : command(command);
+    }
+
+    private byte[] command(byte[] stored) {
+        Object command = schemas.decodeRequest(stored);
+        return TaggedValue.byId(
+                schemas.own.classOf(command).schema().id,
+                schemas.type.requests().encode(command));
+    }
+
+    private static byte[] current(VersionedCodec codec, byte[] stored, Supplier<Object> decoder) {
+        return new TaggedValue(stored).schemaId() == codec.schema.id
+                ? stored
+                : TaggedValue.byId(codec.schema.id, codec.plain.encode(decoder.get()));
+    }
+
+    private static ExportLine.@Nullable Parking parking(RowValueFormats.@Nullable Parked parked) {
+        return parked == null
+                ? null
+                : new ExportLine.Parking(
+                        Instant.ofEpochMilli(parked.failures().sinceMillis()),
+                        parked.failures().attempts(),
+                        parked.failures().endedLeaders(),
+                        parked.failures().reason(),
+                        Instant.ofEpochMilli(parked.retryMillis() % RowValueFormats.Parked.PAUSED_MILLIS),
+                        parked.forced());
+    }
+
+    /** Adds an item, or a report of its failure. The conversion runs the application's code, which may throw anything. */
+    private void add(String key, String subject, Supplier<ExportLine.Item> conversion) {
+        try {
+            add(conversion.get());
+        } catch (Throwable e) {
+            add(new ExportLine.Unconvertible(key, subject + ": " + EntityStringValidator.describe(e)));
+        }
+    }
+
+    private void add(ExportLine.Item item) {
+        byte[] encoded = ExportLine.CODEC.encode(item);
+        items.add(new Listing.Item(sortKey, encoded));
+        bytes += sortKey.length + encoded.length;
+    }
+}

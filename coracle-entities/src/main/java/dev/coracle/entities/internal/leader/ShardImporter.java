@@ -1,0 +1,290 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine.Turn;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.ExportLine;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.StoredTask;
+import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.TransferRequest.Step;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.TableSchema;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Performs one step of an import on a shard's leader. An item is validated before any of its rows is written. */
+final class ShardImporter {
+    /** The kinds of rows from which all imported rows can be reached, in the order in which they are cleared. */
+    private static final List<Byte> CLEARED =
+            List.of(RowKeys.OWNED, RowKeys.STATE, RowKeys.PARKED, RowKeys.WAITING, RowKeys.CHORES);
+
+    private static final int ROWS_PER_CLEAR = 2048;
+    private static final int MAX_REASON_CHARS = 2 * EntityStringValidator.MAX_REASON_CHARS;
+    private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE / 2);
+
+    private final ShardSchemas schemas;
+    private final UncommittedBatchState batch;
+    private final ShardFence.Import run;
+
+    ShardImporter(ShardSchemas schemas, UncommittedBatchState batch) {
+        this.schemas = schemas;
+        this.batch = batch;
+        run = Objects.requireNonNull(batch.fence.lastImport());
+    }
+
+    /** Deletes some rows of an earlier run, but no messages that have arrived in the inbox. */
+    Step clear(byte[] cursor) {
+        // A delayed retry must not delete the items of this run.
+        int first = run.items() > 0 ? CLEARED.size() : CLEARED.indexOf(cursor[0]);
+        for (byte kind : CLEARED.subList(first, CLEARED.size())) {
+            byte[] from = cursor[0] == kind ? cursor : RowKeys.all(kind);
+            Listing found = batch.rows.list(
+                    from, RowKeys.end(RowKeys.all(kind)), false, ROWS_PER_CLEAR, Listing.FULL_BYTES, (key, row) -> row);
+            for (Listing.Item item : found.items()) {
+                delete(item.row(), item.value());
+                from = RowKeys.after(item.row());
+                if (batch.bytes() >= Batch.FULL_BYTES) {
+                    break;
+                }
+            }
+            if (!found.items().isEmpty()) {
+                return new Step(List.of(), from, 0, "");
+            }
+        }
+        return new Step(List.of(), new byte[0], 0, "");
+    }
+
+    private void delete(byte[] row, byte[] value) {
+        if (row[0] == RowKeys.OWNED && RowKeys.isTimer(row)) {
+            batch.timers.remove(row);
+        } else if (row[0] == RowKeys.OWNED && RowKeys.isTask(row)) {
+            batch.tasks.remove(row);
+        } else if (row[0] == RowKeys.PARKED) {
+            batch.parking.remove(RowKeys.workIdOf(row));
+        } else if (row[0] == RowKeys.WAITING) {
+            batch.lines.removeFirst(RowKeys.entityOf(row));
+        } else {
+            batch.rows.delete(row);
+            if (row[0] == RowKeys.CHORES && value[0] == RowKeys.KEPT) {
+                batch.chores.removeKey(value);
+            }
+        }
+    }
+
+    /** Stores the items that the shard does not have yet, until one fails, the batch is full or its time is up. */
+    Step store(long first, List<byte[]> items, Turn<?, ?> turn) {
+        long stored = run.items();
+        String failure = "";
+        try {
+            for (boolean hasRoom = true; hasRoom && stored < first + items.size(); stored++) {
+                store(ExportLine.CODEC.decode(items.get(Math.toIntExact(stored - first))));
+                hasRoom = batch.bytes() < Batch.FULL_BYTES && !turn.isOver();
+            }
+        } catch (IllegalArgumentException e) {
+            failure = EntityStringValidator.shortened(String.valueOf(e.getMessage()), MAX_REASON_CHARS);
+        } finally {
+            batch.fence = batch.fence.withImport(new ShardFence.Import(run.runId(), run.phase(), stored, 0, 0));
+        }
+        return new Step(List.of(), new byte[0], stored, failure);
+    }
+
+    private void store(ExportLine line) {
+        if (line instanceof ExportLine.State state) {
+            byte[] value =
+                    convert("state", () -> schemas.encode(schemas.own.state, schemas.decodeState(state.state())));
+            batch.rows.put(
+                    unused("key", RowKeys.state(state.key())),
+                    RowValueFormats.STATE.encode(new RowValueFormats.State(batch.nextId(), value)));
+        } else if (line instanceof ExportLine.Row row) {
+            storeRow(row);
+        } else if (line instanceof ExportLine.Timer timer) {
+            storeTimer(timer);
+        } else if (line instanceof ExportLine.Task task) {
+            storeTask(task);
+        } else if (line instanceof ExportLine.IdempotencyKey outcome) {
+            storeOutcome(outcome);
+        } else if (line instanceof ExportLine.Message message) {
+            storeMessage(message);
+        } else {
+            throw new IllegalArgumentException("kind: the line has no data, so the file is not a complete export");
+        }
+    }
+
+    @SuppressWarnings("unchecked") // The table's own codec decodes the key.
+    private void storeRow(ExportLine.Row row) {
+        String name = schemas.own.formerTables.getOrDefault(row.table(), row.table());
+        if (name.isEmpty()) {
+            return; // The application has declared that this table is dropped.
+        }
+        TableSchema<Object, ?> table = (TableSchema<Object, ?>) schemas.type.tableNamed(name);
+        SchemaVersion.TableCodecs codecs = Objects.requireNonNull(schemas.own.tables.get(name));
+        byte[] prefix =
+                RowKeys.table(row.key(), incarnationOf(row), schemas.recorded().storedName(name));
+        byte[] key = convert("rowKey", () -> table.rowOf(prefix, schemas.decodeRowKey(name, row.rowKey())));
+        batch.rows.put(
+                unused("rowKey", key),
+                convert("value", () -> schemas.encode(codecs.rows(), schemas.decodeRow(name, row.value()))));
+    }
+
+    private void storeTimer(ExportLine.Timer timer) {
+        byte[] command = convert("command", () -> schemas.encodeTimer(schemas.decodeRequest(timer.command())));
+        byte[] row = unused("name", RowKeys.with(RowKeys.timers(timer.key(), incarnationOf(timer)), timer.name()));
+        long id = batch.nextId();
+        batch.timers.put(row, new RowValueFormats.Timer(millisOf(timer.time()), id, command));
+        if (timer.parked() != null) {
+            batch.timerIndex.remove(millisOf(timer.time()), id);
+            park(new WorkId(timer.key(), id), timer.parked(), null, row);
+        }
+    }
+
+    private void storeTask(ExportLine.Task item) {
+        if (schemas.own.dropsTask(item.taskType())) {
+            return;
+        }
+        StoredTask task = new StoredTask(
+                item.taskType(),
+                item.input(),
+                item.idempotencyKey(),
+                batch.nextId(),
+                millisOf(item.started()),
+                item.nextAttempt() == null ? StoredTask.GIVEN_UP : millisOf(item.nextAttempt()),
+                Math.max(0, item.failures()),
+                EntityStringValidator.shortened(item.reason(), MAX_REASON_CHARS));
+        byte[] input = convert("input", () -> {
+            Object decoded = schemas.decodeTaskInput(task);
+            return schemas.encode(Objects.requireNonNull(schemas.own.inputOfTask(task.type())), decoded);
+        });
+        batch.tasks.put(
+                unused("name", RowKeys.with(RowKeys.tasks(item.key(), incarnationOf(item)), item.name())),
+                task.withInput(
+                        Objects.requireNonNull(schemas.own.taskNamed(task.type()))
+                                .name(),
+                        input));
+    }
+
+    private void storeOutcome(ExportLine.IdempotencyKey item) {
+        String commandClass = item.commandClass();
+        byte[] result = Objects.requireNonNullElse(item.result(), new byte[0]);
+        long schemaId = 0;
+        byte[] formerSchema = null;
+        if (commandClass == null && !schemas.recorded().hasCurrentUntaggedCommands()) {
+            throw new IllegalArgumentException("commandClass: is missing, and the type's commands have changed since"
+                    + " its shards were created. Import into new shards");
+        } else if (commandClass != null) {
+            SchemaVersion.RequestClass own = schemas.own.classNamed(commandClass);
+            if (item.commandSchema() != null) {
+                formerSchema = convert(
+                        "commandSchema",
+                        () -> ValueSchema.decode(Base64.getDecoder().decode(item.commandSchema())).bytes);
+            } else if (own == null) {
+                throw new IllegalArgumentException("commandClass: " + EntityStringValidator.quoted(commandClass)
+                        + " is not a command of the type");
+            }
+            schemaId = formerSchema == null ? Objects.requireNonNull(own).schema().id : ValueSchema.hash(formerSchema);
+            if (item.refusal() == null) {
+                result = convert(
+                        "result", () -> schemas.toCurrentResult(commandClass, Objects.requireNonNull(item.result())));
+            }
+        }
+        byte[] row =
+                unused("idempotencyKey", RowKeys.with(RowKeys.of(RowKeys.KEPT, item.key()), item.idempotencyKey()));
+        batch.rows.put(
+                row,
+                RowValueFormats.KEPT.encode(new RowValueFormats.Kept(
+                        HexFormat.fromHexDigitsToLong(item.fingerprint()),
+                        result,
+                        ExportLine.Refused.toProblem(item.refusal()),
+                        schemaId,
+                        formerSchema)));
+        batch.chores.expireAfter(schemas.type.keyTime(), row);
+    }
+
+    private void storeMessage(ExportLine.Message message) {
+        byte[] refund = message.refund() == null ? null : withInlineSchema(message.refund());
+        if (refund != null && refund.length + RowKeys.state(message.key() + message.from()).length > Letter.MAX_BYTES) {
+            throw new IllegalArgumentException("refund: must not exceed " + Letter.MAX_BYTES + " bytes");
+        }
+        boolean isFromOwnType = message.fromShards() == null && message.refundReason() == null;
+        Letter letter = new Letter(
+                message.key(),
+                withInlineSchema(message.command()),
+                message.from(),
+                isFromOwnType ? schemas.own.typeName : message.fromType(),
+                Objects.requireNonNullElse(message.fromShards(), ""),
+                refund,
+                ExportLine.Refused.toProblem(message.refundReason()),
+                message.doublings());
+        // Only the first of an entity's messages can be parked, whereas compensating commands are parked independently.
+        if (message.parked() != null && (letter.reason() != null || !batch.lines.exists(message.key()))) {
+            park(new WorkId(message.key(), batch.nextId()), message.parked(), letter, null);
+        } else {
+            batch.lines.setAside(letter);
+        }
+    }
+
+    private byte[] withInlineSchema(byte[] command) {
+        TaggedValue tagged = new TaggedValue(command);
+        return schemas.writerOf(tagged, "", schemas.own.requests.schema).inline(tagged.value());
+    }
+
+    private void park(WorkId id, ExportLine.Parking parked, @Nullable Letter letter, byte @Nullable [] timerRow) {
+        String reason = EntityStringValidator.shortened(parked.reason(), MAX_REASON_CHARS);
+        var failures = new RowValueFormats.Failures(
+                millisOf(parked.since()), Math.max(0, parked.attempts()), parked.endedLeaders(), reason);
+        batch.parking.put(
+                id,
+                new RowValueFormats.Parked(
+                        millisOf(parked.nextAttempt()), parked.forced(), failures, letter, timerRow));
+    }
+
+    private static long millisOf(Instant time) {
+        return time.isBefore(Instant.EPOCH)
+                ? 0
+                : (time.isAfter(LATEST) ? LATEST : time.plusNanos(999_999)).toEpochMilli();
+    }
+
+    private long incarnationOf(ExportLine.Item item) {
+        RowValueFormats.State state = batch.rows.get(RowKeys.state(item.key()), RowValueFormats.STATE);
+        if (state == null) {
+            throw new IllegalArgumentException("key: " + EntityStringValidator.quoted(item.key())
+                    + " has no state in an earlier line; put an entity's state before its rows and timers");
+        }
+        return state.incarnation();
+    }
+
+    private byte[] unused(String field, byte[] row) {
+        if (batch.rows.get(row) != null) {
+            throw new IllegalArgumentException(field + ": is a duplicate of an earlier line; remove one of the lines");
+        }
+        return row;
+    }
+
+    /** Runs a conversion of one field. A conversion runs the application's code, which may throw anything. */
+    private static byte[] convert(String field, Supplier<byte[]> conversion) {
+        byte[] value;
+        try {
+            value = conversion.get();
+        } catch (Throwable e) {
+            throw new IllegalArgumentException(field + ": " + EntityStringValidator.describe(e), e);
+        }
+        if (value.length > Batch.MAX_COMMAND_BYTES + TaggedValue.ID_TAG_BYTES) {
+            throw new IllegalArgumentException(field + ": has " + value.length + " bytes, must not exceed "
+                    + Batch.MAX_COMMAND_BYTES + "; move a part of the value into a table");
+        }
+        return value;
+    }
+}

@@ -1,0 +1,132 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.effects.DecidingStateMachine.Turn;
+import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.TransferRequest;
+import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Handles the requests that freeze, export and import a shard, on the shard's leader. */
+record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, PausedCommandClasses paused) {
+    Answer answer(TransferRequest request, Turn<?, ?> turn) {
+        if (request instanceof TransferRequest.SetFence && !schemas.usesTags()) {
+            return EntityAdminHandler.levelTooLow("freezing or importing", "would keep running commands");
+        }
+        try {
+            return new Answer(handle(request, turn), null, null);
+        } catch (UncheckedIOException storageFailure) {
+            throw storageFailure;
+        } catch (IllegalStateException e) {
+            return Answer.of(Problem.refused("conflict", String.valueOf(e.getMessage())));
+        } catch (RuntimeException e) {
+            // A malformed request must not stop the replica.
+            return Answer.of(Problem.of(Problem.Kind.THREW, EntityStringValidator.describe(e)));
+        }
+    }
+
+    private byte[] handle(TransferRequest request, Turn<?, ?> turn) {
+        TransferRequest.Step step;
+        if (request instanceof TransferRequest.SetFence change) {
+            setFence(change.expected(), change.next());
+            return new byte[0];
+        } else if (request instanceof TransferRequest.ExportPage page) {
+            requireVersion(page.version());
+            step = new ShardExporter(schemas, batch).page(page.cursor(), turn);
+        } else if (request instanceof TransferRequest.ShowEntity show) {
+            requireVersion(show.version());
+            step = new ShardExporter(schemas, batch).show(show.key());
+        } else if (request instanceof TransferRequest.ClearImport clear) {
+            step = importer(clear.runId()).clear(clear.cursor());
+        } else if (request instanceof TransferRequest.ImportItems items) {
+            requireVersion(items.version());
+            step = importer(items.runId()).store(items.first(), items.items(), turn);
+        } else {
+            return TransferRequest.Status.CODEC.encode(status());
+        }
+        return TransferRequest.Step.CODEC.encode(step);
+    }
+
+    private TransferRequest.Status status() {
+        Map<String, byte[]> current = schemas.own.roles(name -> name).stream()
+                .filter(SchemaVersion.Role::isStored)
+                .collect(Collectors.toMap(SchemaVersion.Role::name, role -> role.schema().bytes));
+        return new TransferRequest.Status(
+                batch.fence,
+                schemas.own.id,
+                current,
+                paused.inThisShard(),
+                isEmpty(),
+                batch.inbox.first() != null,
+                batch.timers.count());
+    }
+
+    private boolean isEmpty() {
+        return batch.inbox.first() == null
+                && Stream.of(RowKeys.STATE, RowKeys.KEPT, RowKeys.PARKED, RowKeys.WAITING)
+                        .map(RowKeys::all)
+                        .allMatch(all -> batch.rows.firstKey(all, RowKeys.end(all)) == null);
+    }
+
+    private void setFence(ShardFence expected, ShardFence next) {
+        require(
+                batch.fence.equals(expected) || batch.fence.equals(next),
+                "another command has frozen, unfrozen or imported the entities meanwhile");
+        require(
+                batch.fence.isImporting() || !next.isImporting() || isEmpty(),
+                "a command has stored data in the entities meanwhile, and an import needs an empty type");
+        batch.fence = next;
+    }
+
+    private ShardImporter importer(long runId) {
+        require(batch.fence.isIn(runId, ShardFence.Phase.LOADING), "another import has replaced this one");
+        return new ShardImporter(schemas, batch);
+    }
+
+    private void requireVersion(long version) {
+        require(
+                version == schemas.own.id,
+                "the leaders run different versions of the entity type; try again after the deployment has finished");
+    }
+
+    private static void require(boolean condition, String conflict) {
+        if (!condition) {
+            throw new IllegalStateException(conflict);
+        }
+    }
+
+    /**
+     * Moves a frozen shard's next received message to its entity's queue, and returns whether there was one. The senders
+     * can then deliver all their messages without backpressure, and an export finds the messages sorted by entity.
+     */
+    static boolean queueReceivedMessage(UncommittedBatchState batch) {
+        Listing.Item first = batch.fence.isImporting() ? null : batch.inbox.first();
+        if (first == null) {
+            return false;
+        }
+        Letter letter = RowValueFormats.LETTER.decode(first.value());
+        batch.inbox.remove(first.row());
+        if (letter.reason() != null && batch.lines.isBlocked(letter.to())) {
+            // A compensating command never waits behind a parked message.
+            var failures = new RowValueFormats.Failures(batch.nowMillis, 0, 0, "it arrived during a freeze");
+            batch.parking.put(
+                    new WorkId(letter.to(), batch.nextId()),
+                    new RowValueFormats.Parked(batch.nowMillis, false, failures, letter, null));
+        } else {
+            batch.lines.setAside(letter);
+        }
+        return true;
+    }
+}
