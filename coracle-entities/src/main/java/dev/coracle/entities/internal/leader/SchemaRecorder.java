@@ -32,6 +32,9 @@ final class SchemaRecorder {
     /** How long a leader without a {@code shape} file tries to reach a replica that may have one. */
     private static final long SEARCH_MILLIS = 10_000;
 
+    /** The shorter search in a shard without values, so that a new cluster with a host down serves its first calls. */
+    private static final long EMPTY_SEARCH_MILLIS = 3000;
+
     private final ShardSchemas schemas;
     private final String group;
 
@@ -67,7 +70,7 @@ final class SchemaRecorder {
         // Below the level, a leader of an earlier release may still write the first values of an empty shard.
         if (recorded.isEmpty() && (hasValues || turn.requiredLevel() < TaggedValue.LEVEL)) {
             recorded = schemas.guard.legacySchemas();
-            if (recorded.isEmpty() && searchesShapeFile(batch, turn)) {
+            if (recorded.isEmpty() && searchesShapeFile(batch, hasValues, turn)) {
                 return;
             }
             if (recorded.isEmpty() && hasValues) {
@@ -91,12 +94,13 @@ final class SchemaRecorder {
      * Passes the leadership on to a replica that may have the {@code shape} file, which this host lacks. Returns false if
      * no such replica is left. A row lists the members that lack the file.
      */
-    private boolean searchesShapeFile(UncommittedBatchState batch, Turn<?, ?> turn) {
+    private boolean searchesShapeFile(UncommittedBatchState batch, boolean hasValues, Turn<?, ?> turn) {
         List<Long> lacking = new ArrayList<>(
                 Objects.requireNonNullElse(batch.rows.get(RowKeys.membersWithoutShape(), MEMBER_IDS), List.of()));
         List<Long> candidates =
                 turn.otherVoters().stream().filter(id -> !lacking.contains(id)).toList();
-        if (candidates.isEmpty() || Math.abs(batch.nowMillis - termStartMillis) >= SEARCH_MILLIS) {
+        long limitMillis = hasValues ? SEARCH_MILLIS : EMPTY_SEARCH_MILLIS;
+        if (candidates.isEmpty() || Math.abs(batch.nowMillis - termStartMillis) >= limitMillis) {
             return false;
         }
         if (lacking.contains(turn.memberId())) {
