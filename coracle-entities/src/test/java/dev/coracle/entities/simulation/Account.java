@@ -6,6 +6,8 @@ import dev.coracle.Codec;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -18,12 +20,23 @@ record Account(long run, int fee) {
 
     static final Table<String, Long> NOTES = Table.of("notes", String.class, Long.class);
     static final Topic<Long> BOOKED = Topic.of("booked", Codec.int64());
-    static final EntityType<Account> TYPE =
-            EntityType.of("accounts", Account.class, Request.class).tables(JOURNAL, NOTES);
+    static final Duration TASK_TIMEOUT = Duration.ofMillis(150);
+    static final int TASK_SLOTS = 2;
+    static final int CHARGE_ATTEMPTS = 2;
+
+    /** A type of task that is retried, and then runs a fallback. The input of a task is its unique ID. */
+    static final Task<Account, Long> CHARGE = task("charge", CHARGE_ATTEMPTS).fallback((task, reason) -> {
+        Rules.CURRENT.get().audit().tasks.onFallback(task);
+        return Step.resultOf(task);
+    });
+
+    /** A type of task that is parked after its first failure. */
+    static final Task<Account, Long> NOTIFY = task("notify", 1);
+
+    static final EntityType<Account> TYPE = type("accounts");
 
     /** A second type, whose shards the operator deletes and creates again. */
-    static final EntityType<Account> CARDS =
-            EntityType.of("cards", Account.class, Request.class).tables(JOURNAL, NOTES);
+    static final EntityType<Account> CARDS = type("cards");
 
     /** Has no shards, so the framework returns the messages to {@link #NOBODY}. */
     static final EntityType<Account> NOWHERE = EntityType.of("nowhere", Account.class, Request.class);
@@ -42,6 +55,20 @@ record Account(long run, int fee) {
             .toList();
 
     sealed interface Request permits Step, Look {}
+
+    private static Task<Account, Long> task(String name, int attempts) {
+        return Task.<Account, Long>of(name, Long.class)
+                .timeout(TASK_TIMEOUT)
+                .concurrency(TASK_SLOTS)
+                .giveUpAfter(attempts);
+    }
+
+    private static EntityType<Account> type(String name) {
+        return EntityType.of(name, Account.class, Request.class)
+                .tables(JOURNAL, NOTES)
+                .task(CHARGE)
+                .task(NOTIFY);
+    }
 
     /** The type of a key or a group. Only accounts are copied. */
     static EntityType<Account> typeOf(String name) {

@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 final class Audit {
     final Lives lives = new Lives();
     final Deliveries deliveries = new Deliveries(lives);
+    final TaskHistory tasks = new TaskHistory(this);
     private final Consumer<String> diary;
     private final Duration keyTime;
     private final Set<String> seen;
@@ -161,7 +162,7 @@ final class Audit {
         retried.add(work.command().startsWith("0x") ? work.key() : work.command());
     }
 
-    /** All timers and messages have the same class, so any pause covers them. */
+    /** All timers and messages have the same class, so any pause of commands covers them. */
     synchronized void onAppliedWhilePaused(Batch batch, List<Progress.Suspicion> pauses) {
         hasPausedAutomatically |= pauses.stream().anyMatch(Progress.Suspicion::isAutomaticPause);
         batch.writes().stream()
@@ -175,6 +176,10 @@ final class Audit {
                         "%s counts despite %s",
                         run,
                         pauses));
+    }
+
+    synchronized boolean hasPause(String shard) {
+        return lives.current.get(shard).hasPause;
     }
 
     synchronized boolean hasPausedAutomatically() {
@@ -282,6 +287,8 @@ final class Audit {
                         run,
                         model.timers);
             case MESSAGE, REFUND -> take(run, model.inbox);
+            case RESULT ->
+                require(model.tasks.values().remove(run.step), Promise.TASK_RESULTS, "%s has no task that waits", run);
         }
         run.script.forEach(action -> action.accept(model));
     }
@@ -393,13 +400,15 @@ final class Audit {
         return lives.named(shard).filter(life -> !life.hasEnded).toList();
     }
 
-    /** The timers and messages that a shard has yet to run. */
+    /** The timers, messages and tasks that a shard has yet to run. */
     synchronized List<String> pending(String shard) {
         return Account.KEYS.stream()
                 .map(lives.current.get(shard).latest()::of)
-                .flatMap(model -> Stream.concat(
+                .flatMap(model -> Stream.<Stream<?>>of(
                         model.timers.values().stream().filter(timer -> !mayBeGone(timer.step())),
-                        model.inbox.stream().filter(mail -> !mayBeGone(mail))))
+                        model.inbox.stream().filter(mail -> !mayBeGone(mail)),
+                        model.tasks.values().stream().filter(result -> !mayBeGone(result))))
+                .flatMap(work -> work)
                 .map(work -> shard + " has " + work)
                 .toList();
     }

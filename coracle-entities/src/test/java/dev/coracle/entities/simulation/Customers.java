@@ -7,6 +7,7 @@ import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
+import dev.coracle.entities.internal.format.StoredTask;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +36,8 @@ final class Customers {
             List<Life> lives,
             long beginNanos,
             AtomicReference<String> answer) {}
+
+    private static final List<String> PAUSABLE = List.of("Step", EntityAdmin.ALL_CLASSES, Account.CHARGE.name());
 
     private final Audit audit;
     private final LongSupplier nanos;
@@ -73,7 +76,7 @@ final class Customers {
                                 random.nextInt(1, 7));
                     case 4 ->
                         random.nextInt(3) == 0
-                                ? pause(admin, random.nextBoolean() ? "Step" : EntityAdmin.ALL_CLASSES, account)
+                                ? pause(admin, PAUSABLE.get(random.nextInt(PAUSABLE.size())), account)
                                 : inspect(admin, account.key());
                     case 5 -> tend(admin, random.nextInt(1, 4), random.nextInt(4) == 0, true);
                     case 6, 7 -> earlier.isEmpty() ? find(account) : repeat(accounts, earlier, random);
@@ -241,7 +244,11 @@ final class Customers {
                 (model, report) -> report.shard().equals(Account.shardOf(key))
                         && report.state()
                                 .equals(Optional.ofNullable(model.state).map(Account::toString))
-                        && model.timers.keySet().containsAll(report.timers().keys())
+                        && report.timers().keys().stream()
+                                .allMatch(timer -> model.timers.containsKey(timer)
+                                        || model.tasks.keySet().stream()
+                                                .map(StoredTask::resultTimer)
+                                                .anyMatch(timer::equals))
                         && model.timers.entrySet().stream()
                                 .allMatch(timer -> report.timers().keys().contains(timer.getKey())
                                         || audit.mayBeGone(timer.getValue().step())));
@@ -279,7 +286,7 @@ final class Customers {
         });
     }
 
-    /** Pauses a class, makes a call that may create timers and messages, and resumes the class. */
+    /** Pauses a class, makes a call that may create timers, messages and tasks, and resumes the class. */
     private CompletableFuture<?> pause(EntityAdmin admin, String commandClass, EntityRef<Account> account) {
         return admin.pause(commandClass)
                 .thenCompose(none -> call(account, new Step(audit.nextId(), Step.Kind.CALL, 2, 0, 0, "")))
@@ -296,10 +303,19 @@ final class Customers {
                         .filter(work -> includesPaused || work.attempts() > 0)
                         .map(work -> {
                             audit.onRetry(work);
-                            Optional<Step> unwanted = audit.stepOf(work.command())
+                            work.taskType()
+                                    .ifPresent(type -> audit.require(
+                                            type.equals(Account.NOTIFY.name()),
+                                            Promise.TASK_GIVING_UP,
+                                            "%s is parked although it has a fallback",
+                                            work));
+                            Optional<Step> unwanted = work.taskType()
+                                    .map(type -> Step.resultOf(Long.parseLong(work.command())))
+                                    .or(() -> audit.stepOf(work.command()))
                                     .filter(step -> step.isHopeless() || (discardsAny && step.bug() == 0));
                             unwanted.ifPresent(audit::onRefusedOrDiscarded);
-                            audit.saw((unwanted.isPresent() ? "discard " : "repeat ") + work.kind());
+                            audit.saw((unwanted.isPresent() ? "discard " : "repeat ")
+                                    + (work.taskType().isPresent() ? "TASK" : work.kind()));
                             return unwanted.isPresent() ? admin.discard(work.id()) : admin.repeat(work.id());
                         })
                         .toArray(CompletableFuture<?>[]::new)));

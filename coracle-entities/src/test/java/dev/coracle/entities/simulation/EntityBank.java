@@ -12,6 +12,7 @@ import dev.coracle.effects.Event;
 import dev.coracle.effects.Publisher;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
@@ -34,6 +35,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Two types of entities, with two shards each, as the application of the operators. In a third of the runs they have room for only a few messages. */
 public final class EntityBank implements Business {
@@ -52,6 +54,7 @@ public final class EntityBank implements Business {
     private final Duration keyTime;
     private final Audit audit;
     private final Customers customers;
+    private final World.Worker timers;
     private final Set<String> outages = ConcurrentHashMap.newKeySet();
 
     /** Kept for as long as their client, as an application would, or until their shards are created again. */
@@ -71,6 +74,7 @@ public final class EntityBank implements Business {
 
         audit = new Audit(site::note, keyTime, seen);
         customers = new Customers(audit, site.world().clock()::nanoTime, keyTime);
+        timers = site.world().threads().worker("provider");
     }
 
     @Override
@@ -104,10 +108,17 @@ public final class EntityBank implements Business {
         int fee = chance.nextInt(100);
         Function<Life, Rules> rules = life -> new Rules(
                 release, fee, isTight ? 5 : 2, (int) site.tick().toMillis(), chance, audit, life, new AtomicLong());
+        TaskProvider provider = new TaskProvider(audit, chance, timers);
+        EntityHost.of(host)
+                .service(Integer.class, fee)
+                .handler(Account.CHARGE, provider::handle)
+                .handler(Account.NOTIFY, provider::handle);
         for (EntityType<Account> type : List.of(Account.TYPE.keepKeys(keyTime), Account.CARDS.keepKeys(keyTime))) {
             PoisonJobCoordinator neighbours = new PoisonJobCoordinator();
             var groups = ShardGroupTypeFactory.of(
-                            type, group -> new Witness(shards.create(type, group, neighbours), audit, rules).machine())
+                            type,
+                            group -> new Witness(shards.create(type, group, neighbours), audit, rules, provider)
+                                    .machine())
                     .snapshotEntries(snapshotEntries)
                     .catchUpEntries(10);
             groups = isTight ? groups.maxEffectBytes(1000) : groups;
@@ -197,17 +208,19 @@ public final class EntityBank implements Business {
         return new OperatorReports(audit, site::note);
     }
 
-    /** Makes no call unless work is parked, since that would wake a leader that has missed its turn. */
+    /** Makes no call unless work is parked or paused, since that would wake a leader that has missed its turn. */
     @Override
     public CompletableFuture<List<String>> settle(HostClient hosts, String group, EffectsStatus status) {
-        if (status.parked() == 0) {
-            return CompletableFuture.completedFuture(audit.pending(group));
+        if (status.parked() == 0 && !audit.hasPause(group)) {
+            Stream<String> tasks = status.tasks() > 0 ? Stream.of(group + " has tasks") : Stream.empty();
+            return CompletableFuture.completedFuture(
+                    Stream.concat(audit.pending(group).stream(), tasks).toList());
         }
         // Resuming must be enough for paused work, unless an automatic pause in another shard is holding it.
         EntityAdmin admin = EntityAdmin.ofCopy(hosts, Account.typeOf(group).name(), group);
         return admin.resume(EntityAdmin.ALL_CLASSES)
                 .thenCompose(wasPaused -> customers.tend(admin, 100, false, audit.hasPausedAutomatically()))
-                .thenApply(done -> List.of(group + " has parked work"));
+                .thenApply(done -> List.of(group + " has parked or paused work"));
     }
 
     @Override
@@ -230,5 +243,10 @@ public final class EntityBank implements Business {
     @Override
     public List<String> findings() {
         return audit.findings();
+    }
+
+    @Override
+    public void close() {
+        timers.close();
     }
 }

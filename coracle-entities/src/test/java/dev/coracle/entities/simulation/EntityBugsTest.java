@@ -124,6 +124,97 @@ public class EntityBugsTest {
                     "shard/ShardState",
                     "head = next;",
                     "head = next; kept.addAll(writes); } private final List<Object> kept = new ArrayList<>(); {"),
+            bug(
+                    "a command that throws starts its task",
+                    Promise.TASK_COMMIT,
+                    "rule/CommandChangeBuffer",
+                    "addStep(row, inputBytes + STEP_OVERHEAD_BYTES, () -> batch.tasks.put(row, task.apply(batch.nextId())));",
+                    "batch.tasks.put(row, task.apply(batch.nextId()));"),
+            bug(
+                    "a retry has another idempotency key",
+                    Promise.TASK_KEYS,
+                    "format/StoredTask",
+                    "idempotencyKey, id, startedMillis, nextDueMillis",
+                    "idempotencyKey + 1, id, startedMillis, nextDueMillis"),
+            bug(
+                    "each replica counts its idempotency keys from zero",
+                    Promise.TASK_KEYS,
+                    "shard/ShardState",
+                    "environment::uniqueId",
+                    "java.util.stream.LongStream.iterate(0, n -> n + 1).mapToObj(n -> new java.util.UUID(group.hashCode(), n)).iterator()::next"),
+            bug(
+                    "a canceled task goes on",
+                    Promise.TASK_RESULTS,
+                    "rule/CommandChangeBuffer",
+                    "batch.tasks.remove(row)",
+                    "{}"),
+            bug(
+                    "a task stays after it has returned its command",
+                    Promise.TASK_RESULTS,
+                    "leader/TaskOutcomeWriter",
+                    "batch.tasks.remove(row);",
+                    ""),
+            bug(
+                    "a returned command is dropped",
+                    Promise.TASK_COMPLETION,
+                    "leader/TaskOutcomeWriter",
+                    "command != null",
+                    "false"),
+            bug(
+                    "an attempt never times out",
+                    Promise.TASK_RETRIES,
+                    "leader/ShardTaskRunner",
+                    "attempt.deadlineNanos - nowNanos <= 0",
+                    "false"),
+            bug(
+                    "a task is retried without a backoff",
+                    Promise.TASK_RETRIES,
+                    "leader/TaskOutcomeWriter",
+                    " + TimerAndMessageQueue.backoffMillis(task.failures())",
+                    ""),
+            bug(
+                    "a task is given up too late",
+                    Promise.TASK_GIVING_UP,
+                    "leader/TaskOutcomeWriter",
+                    ">= attempt.type.maxAttempts()",
+                    "> attempt.type.maxAttempts()"),
+            bug(
+                    "a fallback is ignored",
+                    Promise.TASK_GIVING_UP,
+                    "leader/TaskOutcomeWriter",
+                    "type.fallback() != null",
+                    "false"),
+            bug(
+                    "a host runs one attempt too many",
+                    Promise.TASK_LIMIT,
+                    "services/TaskConcurrencyLimit",
+                    "slots - running,",
+                    "slots + 1 - running,"),
+            bug(
+                    "a timed-out attempt keeps its slot",
+                    Promise.TASK_ISOLATION,
+                    "services/TaskConcurrencyLimit",
+                    "release(isRetry);",
+                    ""),
+            bug(
+                    "a leader overlooks new tasks",
+                    Promise.TASK_ISOLATION,
+                    "shard/ShardState",
+                    "tasks.onApplied(batch);",
+                    ""),
+            bug(
+                    "a paused task starts",
+                    Promise.PAUSES,
+                    "leader/ShardBatchBuilder",
+                    "head.progress().tasks(), paused.names",
+                    "head.progress().tasks(), java.util.Set.of()"),
+            bug("a copy runs inherited tasks", Promise.RESTORES, "leader/ShardTaskRunner", "!turn.isHeld()", "true"),
+            bug(
+                    "the tasks of a deleted entity stay",
+                    Promise.NO_LEFTOVERS,
+                    "work/ExpiredRowSweeper",
+                    "tasks.remove(item.row());",
+                    ""),
             bug("a copy runs inherited work", Promise.RESTORES, "leader/ShardBatchBuilder", "!turn.isHeld()", "true"));
 
     /** The promises that only seeds with a certain operation can break. */

@@ -30,6 +30,9 @@ final class Life {
     /** No earlier entry was decided in this life. */
     long firstOwnIndex = Long.MAX_VALUE;
 
+    /** Whether the leader's last turn saw a pause. */
+    volatile boolean hasPause;
+
     volatile List<String> leftovers = List.of();
 
     Life(World.Replica replica, Change origin, Past empty) {

@@ -39,7 +39,9 @@ record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
         List<String> pending = audit.pending(group);
         audit.require(
                 pending.size()
-                        <= (dropped == null ? 0 : dropped.timers() + dropped.parked() + dropped.waitingMessages()),
+                        <= (dropped == null
+                                ? 0
+                                : dropped.timers() + dropped.tasks() + dropped.parked() + dropped.waitingMessages()),
                 Promise.DELETIONS,
                 "%s, but the deletion has said %s",
                 pending,

@@ -18,7 +18,23 @@ enum Promise {
     MESSAGES,
     /** A full shard runs its messages while it may send, so no ring of shards waits for itself. */
     PROGRESS,
-    /** No timer or message of a paused class counts unless an operator retries it, and a resume lets them run. */
+    /** A task is attempted only after its command has committed. */
+    TASK_COMMIT,
+    /** All attempts at a task have one idempotency key, which no other task has, also after crashes and restores. */
+    TASK_KEYS,
+    /** At most one command of a task takes effect, and none after a cancellation, replacement, deletion or timeout. */
+    TASK_RESULTS,
+    /** A task is attempted and its command takes effect, unless the task is canceled, replaced, discarded or deleted. */
+    TASK_COMPLETION,
+    /** An attempt is interrupted only after its timeout or a leadership change, and its retry waits for the backoff. */
+    TASK_RETRIES,
+    /** After its last attempt, a task runs its fallback, or is parked if it has none. */
+    TASK_GIVING_UP,
+    /** The shards of a host together stay within the concurrency limit of each task type. */
+    TASK_LIMIT,
+    /** A due task starts if its host has a free slot. Timed-out attempts hold no slot, and retries never hold all. */
+    TASK_ISOLATION,
+    /** No paused timer or message counts unless an operator retries it, no paused task starts, and a resume lets them run. */
     PAUSES,
     /** A deletion says what it drops. Messages to the deleted shards come back once, and none reaches their successors too. */
     DELETIONS,

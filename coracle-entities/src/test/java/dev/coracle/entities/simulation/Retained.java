@@ -2,6 +2,7 @@ package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.entities.internal.services.HostServices;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -12,8 +13,11 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Measures the collections that a replica keeps on the heap, without its rows and the application's types. */
+/** Measures the collections that a replica keeps on the heap, without its rows, the application's types and its host's services. */
 final class Retained {
+    private static final Set<String> IGNORED_PACKAGES = Set.of(
+            EntitySchema.class.getPackageName(), HostServices.class.getPackageName(), Retained.class.getPackageName());
+
     private final Set<Object> found = Collections.newSetFromMap(new IdentityHashMap<>());
 
     private int largest;
@@ -29,7 +33,7 @@ final class Retained {
     private void visit(Object object) throws IllegalAccessException {
         if (object == null
                 || object instanceof RowStore
-                || object.getClass().getPackageName().equals(EntitySchema.class.getPackageName())
+                || IGNORED_PACKAGES.contains(object.getClass().getPackageName())
                 || !found.add(object)) {
             return;
         }

@@ -3,6 +3,7 @@ package dev.coracle.entities.simulation;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
+import dev.coracle.entities.Task;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.testkit.internal.operations.Release;
@@ -29,6 +30,8 @@ record Rules(
     /** Set while a leader decides, so a rule that runs anywhere else throws. */
     static final ThreadLocal<Rules> CURRENT = new ThreadLocal<>();
 
+    private static final int TASK_NAMES = 3;
+
     static final String UNWANTED = "unwanted";
     static final String BUG = "a bug of the rule";
 
@@ -44,10 +47,12 @@ record Rules(
                 Promise.FREE_RULES,
                 "%s sees a version that its host lacks",
                 run);
+        audit.require(account.service(Integer.class) == fee, Promise.FREE_RULES, "%s has another host's service", run);
         try {
             String seen = look(run, account);
             book(run, account);
             if (step.bug() == 0) {
+                changeTasks(run, account);
                 for (int actions = random.nextInt(4); actions > 0 && account.exists(); actions--) {
                     act(run, account);
                 }
@@ -96,6 +101,25 @@ record Rules(
         run.emits = random.nextInt(3) <= release.version() % 2;
         if (run.emits) {
             account.emit(Account.BOOKED, run.id);
+        }
+    }
+
+    /** Starts up to three tasks, which exceeds a host's limit, or cancels one. There are few names, so tasks are replaced. */
+    private void changeTasks(Run run, Entity<Account> account) {
+        int choice = random.nextInt(10);
+        if (choice == 0 && run.step.depth() > 0) {
+            Task<Account, Long> type = random.nextBoolean() ? Account.CHARGE : Account.NOTIFY;
+            for (int left = random.nextInt(3); left >= 0; left--) {
+                String name = "j" + random.nextInt(TASK_NAMES);
+                long task = audit.nextId();
+                account.start(name, type, task);
+                run.tasks.add(task);
+                run.script.add(model -> model.tasks.put(name, Step.resultOf(task)));
+            }
+        } else if (choice == 1) {
+            String name = "j" + random.nextInt(TASK_NAMES);
+            account.cancelTask(name);
+            run.script.add(model -> model.tasks.remove(name));
         }
     }
 

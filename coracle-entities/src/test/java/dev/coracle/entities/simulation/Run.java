@@ -17,6 +17,10 @@ final class Run {
     final List<Consumer<Model>> script = new ArrayList<>();
 
     final List<Mail> mail = new ArrayList<>();
+
+    /** The IDs of the tasks that this run has started. */
+    final List<Long> tasks = new ArrayList<>();
+
     boolean emits;
     boolean hasSucceeded;
 

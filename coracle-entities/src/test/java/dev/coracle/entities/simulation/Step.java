@@ -6,7 +6,7 @@ import dev.coracle.entities.Entity;
 /**
  * The only command. What it does is up to the {@link Rules} of its leader, and its result is the number of its run.
  *
- * @param id unique, except that a refund has that of its message
+ * @param id unique, except that a refund has that of its message, and a result that of its task
  * @param depth how many generations of timers and messages may follow
  * @param version earlier releases cannot decode it
  * @param bug not 0 if its message stops the recipient until that bug is fixed
@@ -18,7 +18,9 @@ record Step(long id, Kind kind, int depth, int version, int bug, String text)
         CALL,
         TIMER,
         MESSAGE,
-        REFUND
+        REFUND,
+        /** The command that a task returns. */
+        RESULT
     }
 
     Step {
@@ -31,6 +33,10 @@ record Step(long id, Kind kind, int depth, int version, int bug, String text)
     @Override
     public Long run(Entity<Account> account) {
         return Rules.CURRENT.get().run(this, account);
+    }
+
+    static Step resultOf(long task) {
+        return new Step(task, Kind.RESULT, 0, 0, 0, "");
     }
 
     Step as(Kind other) {

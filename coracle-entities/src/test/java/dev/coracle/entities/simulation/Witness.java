@@ -44,6 +44,8 @@ final class Witness implements InvocationHandler {
     private final ShardStateMachine shard;
     private final Audit audit;
     private final Function<Life, Rules> deployed;
+    private final TaskProvider provider;
+    private TaskWitness tasks;
     private Rules rules;
 
     /** Null in a cluster that only tries a release. */
@@ -53,10 +55,11 @@ final class Witness implements InvocationHandler {
     private Batch lastBatch;
     private boolean isDamaged;
 
-    /** The pauses that the shard had before its latest entry. */
+    /** The pauses of commands that the shard had before its latest entry. */
     private List<Progress.Suspicion> pauses = List.of();
 
-    Witness(ShardStateMachine shard, Audit audit, Function<Life, Rules> deployed) {
+    Witness(ShardStateMachine shard, Audit audit, Function<Life, Rules> deployed, TaskProvider provider) {
+        this.provider = provider;
         this.shard = shard;
         this.audit = audit;
         this.deployed = deployed;
@@ -83,7 +86,19 @@ final class Witness implements InvocationHandler {
         String name = method.getName();
         boolean loads = name.equals("restore") || name.equals("open");
         if (name.equals("decide")) {
-            return decide((DecidingStateMachine.Turn<Input, Answer>) arguments[0]);
+            synchronized (provider) {
+                return decide((DecidingStateMachine.Turn<Input, Answer>) arguments[0]);
+            }
+        } else if (name.equals("setEnvironment")) {
+            tasks = new TaskWitness(shard, (DecidingStateMachine.Environment) arguments[0], audit, provider);
+            shard.setEnvironment(tasks);
+            return null;
+        } else if (name.equals("onLeadership")) {
+            synchronized (provider) {
+                tasks.onLeadership((Long) arguments[0]);
+                shard.onLeadership((Long) arguments[0]);
+            }
+            return null;
         } else if (loads && isDamaged) {
             throw new IOException("the test has damaged this replica");
         } else if (name.equals("apply")
@@ -94,7 +109,9 @@ final class Witness implements InvocationHandler {
             throw new BugException();
         }
         if (name.equals("apply")) {
-            pauses = shard.state().head().progress().suspicions();
+            pauses = shard.state().head().progress().suspicions().stream()
+                    .filter(pause -> !pause.commandClass().equals(Account.CHARGE.name()))
+                    .toList();
         }
         Object result;
         try {
@@ -125,7 +142,10 @@ final class Witness implements InvocationHandler {
                 }
                 lastBatch = arguments[0] instanceof Batch batch ? batch : lastBatch;
                 if (index() % ENTRIES_PER_DIGEST == 0) {
-                    int objects = Retained.largestCollectionOf(shard);
+                    int objects;
+                    synchronized (provider) {
+                        objects = Retained.largestCollectionOf(shard);
+                    }
                     audit.require(
                             objects <= MAX_RETAINED_OBJECTS,
                             Promise.BOUNDED_HEAP,
@@ -148,6 +168,7 @@ final class Witness implements InvocationHandler {
     private Optional<Input> decide(DecidingStateMachine.Turn<Input, Answer> turn) {
         if (life != null) {
             audit.onTurn(life, index());
+            life.hasPause = !shard.state().head().progress().suspicions().isEmpty();
         }
         if (turn.roomBytes() == 0 && turn.hasReceivedTooMuch()) {
             audit.saw("a full shard");
@@ -156,7 +177,9 @@ final class Witness implements InvocationHandler {
         try {
             long messages = rules.messages().get();
             boolean maySend = turn.roomBytes() > 0;
+            tasks.beforeTurn(turn, life, past);
             Optional<Input> next = shard.decide(turn);
+            tasks.afterTurn(next);
             audit.require(
                     next.isPresent() || !maySend || rules.messages().get() == messages,
                     Promise.PROGRESS,
@@ -204,7 +227,10 @@ final class Witness implements InvocationHandler {
             case RowKeys.OWNED -> {
                 RowValueFormats.State owner =
                         ShardAccess.rowsOf(shard).get(RowKeys.state(RowKeys.entityOf(key)), RowValueFormats.STATE);
-                yield owner != null && owner.incarnation() == RowKeys.numberOf(key) && !RowKeys.isTimer(key);
+                yield owner != null
+                        && owner.incarnation() == RowKeys.numberOf(key)
+                        && !RowKeys.isTimer(key)
+                        && !RowKeys.isTask(key);
             }
             default ->
                 Arrays.equals(key, RowKeys.head())

@@ -91,4 +91,7 @@ public interface Business {
      * {@code audit}. The list contains only violations that cannot resolve themselves later.
      */
     List<String> findings();
+
+    /** Releases the application's own threads at the end of a run. */
+    default void close() {}
 }

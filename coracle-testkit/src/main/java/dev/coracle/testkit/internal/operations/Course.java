@@ -214,5 +214,6 @@ public final class Course implements AutoCloseable {
     public void close() {
         waiting.close();
         fleet.close();
+        business.close();
     }
 }

@@ -1,0 +1,13 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.StoredTask;
+
+/** Describes an attempt that a shard has passed to its executor, for tests outside this package. */
+public record SubmittedAttempt(String entity, String name, StoredTask task, Object input) {
+    public static SubmittedAttempt of(Runnable submitted) {
+        RunningTaskAttempt<?, ?> attempt = (RunningTaskAttempt<?, ?>) submitted;
+        return new SubmittedAttempt(
+                RowKeys.entityOf(attempt.row), RowKeys.nameOfTask(attempt.row), attempt.task, attempt.input());
+    }
+}

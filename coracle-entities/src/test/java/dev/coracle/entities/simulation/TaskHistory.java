@@ -1,0 +1,57 @@
+package dev.coracle.entities.simulation;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Checks the attempts at each task against earlier attempts, across all hosts, restores and copies. Thread-safe. */
+final class TaskHistory {
+    private final Audit audit;
+    private final Map<Long, String> keysByTask = new HashMap<>();
+    private final Map<String, Long> tasksByKey = new HashMap<>();
+
+    /** The earliest start of an attempt, by the task's ID and the number of earlier failures. */
+    private final Map<List<Long>, Instant> firstStarts = new HashMap<>();
+
+    TaskHistory(Audit audit) {
+        this.audit = audit;
+    }
+
+    synchronized void onStart(long task, String type, long failures, Instant now) {
+        audit.require(
+                failures < (type.equals(Account.CHARGE.name()) ? Account.CHARGE_ATTEMPTS : 1),
+                Promise.TASK_GIVING_UP,
+                "task %d is attempted after %d failures",
+                task,
+                failures);
+        if (failures > 0) {
+            audit.saw("a task's retry");
+            Instant previous = firstStarts.get(List.of(task, failures - 1));
+            audit.require(
+                    previous != null && !now.isBefore(previous.plusSeconds(1L << (failures - 1))),
+                    Promise.TASK_RETRIES,
+                    "task %d was attempted at %s, and is retried at %s",
+                    task,
+                    previous,
+                    now);
+        }
+        firstStarts.putIfAbsent(List.of(task, failures), now);
+    }
+
+    synchronized void onHandlerCall(long task, String key) {
+        String firstKey = keysByTask.computeIfAbsent(task, absent -> key);
+        long firstTask = tasksByKey.computeIfAbsent(key, absent -> task);
+        audit.require(firstKey.equals(key), Promise.TASK_KEYS, "task %d has the keys %s and %s", task, firstKey, key);
+        audit.require(firstTask == task, Promise.TASK_KEYS, "tasks %d and %d have the key %s", firstTask, task, key);
+    }
+
+    synchronized void onFallback(long task) {
+        audit.saw("a task's fallback");
+        audit.require(
+                firstStarts.containsKey(List.of(task, Account.CHARGE_ATTEMPTS - 1L)),
+                Promise.TASK_GIVING_UP,
+                "task %d is given up before its last attempt",
+                task);
+    }
+}
