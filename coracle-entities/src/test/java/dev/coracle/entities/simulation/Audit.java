@@ -178,6 +178,10 @@ final class Audit {
                         pauses));
     }
 
+    synchronized boolean lacksCards() {
+        return lives.lacksCards();
+    }
+
     synchronized boolean hasPause(String shard) {
         return lives.current.get(shard).hasPause;
     }

@@ -67,7 +67,12 @@ final class Customers {
         return CompletableFuture.allOf(IntStream.range(0, random.nextInt(3) == 0 && keyed.size() < 80 ? 4 : 1)
                 .mapToObj(unused -> switch (random.nextInt(16)) {
                     case 0, 1 -> query(account, new Look(random.nextLong()));
-                    case 2 -> find(account);
+                    case 2 -> switch (random.nextInt(8)) {
+                        case 0 -> admin.migrate(report -> {});
+                        case 1 -> inspectAsJson(admin, account.key());
+                        case 2 -> keys(admin, account.key());
+                        default -> find(account);
+                    };
                     case 3 ->
                         list(
                                 accounts,
@@ -252,6 +257,16 @@ final class Customers {
                         && model.timers.entrySet().stream()
                                 .allMatch(timer -> report.timers().keys().contains(timer.getKey())
                                         || audit.mayBeGone(timer.getValue().step())));
+    }
+
+    private CompletableFuture<?> inspectAsJson(EntityAdmin admin, String key) {
+        return read(key, () -> admin.inspectAsJson(key), (model, lines) -> model.state == null
+                ? lines.stream().noneMatch(line -> line.contains("\"fee\""))
+                : lines.stream().anyMatch(line -> line.contains("\"run\":" + model.state.run())));
+    }
+
+    private CompletableFuture<?> keys(EntityAdmin admin, String key) {
+        return read(key, () -> admin.keys("", 100), (model, page) -> page.keys().contains(key) == (model.state != null));
     }
 
     CompletableFuture<?> list(Entities<Account> accounts, List<String> shards, String after, int limit) {

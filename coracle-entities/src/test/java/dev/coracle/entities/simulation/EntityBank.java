@@ -161,7 +161,7 @@ public final class EntityBank implements Business {
     @Override
     public CompletableFuture<?> request(HostClient hosts, List<String> groups, SplittableRandom random) {
         SplittableRandom draws = random.split();
-        EntityType<Account> type = draws.nextBoolean() ? Account.TYPE : Account.CARDS;
+        EntityType<Account> type = draws.nextInt(audit.lacksCards() ? 6 : 2) > 0 ? Account.TYPE : Account.CARDS;
         // While no shard is known, a host may belong to the cluster that only tries a release.
         if (draws.nextInt(4) == 0 && !audit.serving(groups.get(0)).isEmpty()) {
             Duration timeout = site.tick().multipliedBy(draws.nextInt(1, 100));

@@ -206,8 +206,8 @@ public class EntityBugsTest {
                     "a paused task starts",
                     Promise.PAUSES,
                     "leader/ShardBatchBuilder",
-                    "head.progress().tasks(), paused.names",
-                    "head.progress().tasks(), java.util.Set.of()"),
+                    ": paused.names, turn",
+                    ": Set.of(), turn"),
             bug("a copy runs inherited tasks", Promise.RESTORES, "leader/ShardTaskRunner", "!turn.isHeld()", "true"),
             bug(
                     "the tasks of a deleted entity stay",

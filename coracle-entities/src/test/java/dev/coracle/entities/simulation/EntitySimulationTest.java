@@ -30,8 +30,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 class EntitySimulationTest {
     private static final int MAX_SEEDS = 100;
 
-    /** Few seeds send a message to deleted shards. The search for one begins where it last succeeded. */
-    private static final long SEED_WITH_DELETED_SHARDS = 697;
+    /** Not every deletion makes a message return. The search for one begins where it last succeeded. */
+    private static final long SEED_WITH_DELETED_SHARDS = 1;
 
     private static SeedReport run(long seed, Set<String> seen) {
         System.out.println("EntitySimulationTest: seed " + seed);

@@ -64,6 +64,12 @@ final class Lives {
         return life.equals(current.get(life.name));
     }
 
+    /** Whether the operator is deleting the shards of cards, or has not created them again yet. */
+    boolean lacksCards() {
+        String shard = Account.shardsOf(Account.CARDS).get(0);
+        return changes.get(shard) instanceof Change.Deletion || (hasDeletedCards && !current.containsKey(shard));
+    }
+
     Stream<Life> named(String name) {
         return all.stream().filter(life -> life.name.equals(name));
     }

@@ -53,6 +53,11 @@ record Rules(
             book(run, account);
             if (step.bug() == 0) {
                 changeTasks(run, account);
+                if (step.kind() == Step.Kind.CALL && step.depth() > 0 && audit.lacksCards()) {
+                    // Random messages would rarely meet the short time in which shards are deleted.
+                    String card = Account.keysOf(Account.CARDS).get(0);
+                    send(run, account, card, next(run, Step.Kind.MESSAGE), true);
+                }
                 for (int actions = random.nextInt(4); actions > 0 && account.exists(); actions--) {
                     act(run, account);
                 }

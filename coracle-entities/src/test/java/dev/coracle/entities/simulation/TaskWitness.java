@@ -163,6 +163,7 @@ final class TaskWitness implements Environment {
                                     || (!leader.equals(this) && leader.waiting.contains(queue)));
             audit.require(
                     hasRival
+                            || turn.isOver()
                             || openOnHost(queue.type).count() >= Account.TASK_SLOTS
                             || (queue.isRetry && openOnHost(queue.type).anyMatch(other -> other.task.isRetry())),
                     Promise.TASK_ISOLATION,

@@ -14,6 +14,7 @@ import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
 import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.services.HostServices;
@@ -38,7 +39,8 @@ import org.junit.jupiter.api.Test;
 
 /** Drives one shard step by step through orders of events that the simulation rarely produces. Every attempt fails. */
 class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Environment {
-    private static final EntityType<Booking> TYPE = Booking.with(CHARGE.giveUpAfter(1));
+    private static final EntityType<Booking> TYPE =
+            Booking.with(CHARGE.giveUpAfter(1).concurrency(600));
 
     private final InMemoryShard shard = new InMemoryShard(TYPE, "bookings/0");
     private final Entities<Booking> bookings =
@@ -105,6 +107,31 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
             attempts.remove(0).run();
             wasParked = admin.repeat(id).join();
         }
+        assertThat(attempts).hasSize(1);
+    }
+
+    @Test
+    void theOutcomesOfManyCanceledTasksDoNotKeepATaskWaiting() {
+        for (int cents = 0; cents <= 600; cents++) {
+            bookings.of("ann").call(new Pay(cents)).join();
+        }
+        attempts.forEach(Runnable::run);
+        attempts.clear();
+        TestShardBatchContext turn = new TestShardBatchContext(calls, now, 0) {
+            @Override
+            public int requiredLevel() {
+                return 9;
+            }
+
+            @Override
+            public void wakeAt(Instant time) {
+                isWoken = true;
+            }
+        };
+        isWoken = false;
+        assertThat(shard.decide(turn)).isEmpty();
+        assertThat(isWoken).isTrue();
+        settle();
         assertThat(attempts).hasSize(1);
     }
 

@@ -129,6 +129,11 @@ public final class ShardTaskRunner {
                 RunningTaskAttempt<?, ?> attempt = next.next();
                 attempt.wasOffered = true;
                 isWritten = outcomes.write(attempt, batch);
+                if (!isWritten) {
+                    // The batch may stay empty, and only the next turn forgets this attempt and resumes starting
+                    // others.
+                    wakeIn(1, batch);
+                }
             }
             return next.hasNext();
         };
