@@ -67,12 +67,13 @@ final class Customers {
         return CompletableFuture.allOf(IntStream.range(0, random.nextInt(3) == 0 && keyed.size() < 80 ? 4 : 1)
                 .mapToObj(unused -> switch (random.nextInt(16)) {
                     case 0, 1 -> query(account, new Look(random.nextLong()));
-                    case 2 -> switch (random.nextInt(8)) {
-                        case 0 -> admin.migrate(report -> {});
-                        case 1 -> inspectAsJson(admin, account.key());
-                        case 2 -> keys(admin, account.key());
-                        default -> find(account);
-                    };
+                    case 2 ->
+                        switch (random.nextInt(8)) {
+                            case 0 -> admin.migrate(report -> {});
+                            case 1 -> inspectAsJson(admin, account.key());
+                            case 2 -> keys(admin, account.key());
+                            default -> find(account);
+                        };
                     case 3 ->
                         list(
                                 accounts,
@@ -162,7 +163,9 @@ final class Customers {
         audit.countTries(order.step, failure.certainty() == RaftException.Certainty.UNKNOWN ? 0 : -1);
         audit.require(
                 failure.kind() != RaftException.Kind.APPLICATION
-                        || failure.getMessage().contains(Rules.BUG),
+                        || failure.getMessage().contains(Rules.BUG)
+                        // A new cluster raises its level only after all of its initial members have responded.
+                        || failure.getMessage().contains("tasks need level 9"),
                 Promise.ATOMIC,
                 "%s fails: %s",
                 order.step,
@@ -260,13 +263,17 @@ final class Customers {
     }
 
     private CompletableFuture<?> inspectAsJson(EntityAdmin admin, String key) {
-        return read(key, () -> admin.inspectAsJson(key), (model, lines) -> model.state == null
-                ? lines.stream().noneMatch(line -> line.contains("\"fee\""))
-                : lines.stream().anyMatch(line -> line.contains("\"run\":" + model.state.run())));
+        return read(
+                key,
+                () -> admin.inspectAsJson(key),
+                (model, lines) -> model.state == null
+                        ? lines.stream().noneMatch(line -> line.contains("\"fee\""))
+                        : lines.stream().anyMatch(line -> line.contains("\"run\":" + model.state.run())));
     }
 
     private CompletableFuture<?> keys(EntityAdmin admin, String key) {
-        return read(key, () -> admin.keys("", 100), (model, page) -> page.keys().contains(key) == (model.state != null));
+        return read(
+                key, () -> admin.keys("", 100), (model, page) -> page.keys().contains(key) == (model.state != null));
     }
 
     CompletableFuture<?> list(Entities<Account> accounts, List<String> shards, String after, int limit) {

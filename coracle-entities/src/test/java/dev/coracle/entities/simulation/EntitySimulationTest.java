@@ -31,7 +31,7 @@ class EntitySimulationTest {
     private static final int MAX_SEEDS = 100;
 
     /** Not every deletion makes a message return. The search for one begins where it last succeeded. */
-    private static final long SEED_WITH_DELETED_SHARDS = 1;
+    private static final long SEED_WITH_DELETED_SHARDS = 30;
 
     private static SeedReport run(long seed, Set<String> seen) {
         System.out.println("EntitySimulationTest: seed " + seed);
