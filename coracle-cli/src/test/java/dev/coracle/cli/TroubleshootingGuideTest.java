@@ -48,7 +48,7 @@ class TroubleshootingGuideTest {
     private static String literals() throws IOException {
         StringBuilder literals = new StringBuilder();
         try (DirectoryStream<Path> modules = Files.newDirectoryStream(
-                ROOT, "coracle-{node,wal,transport-grpc,framework,store,entities,commands,server}")) {
+                ROOT, "coracle-{node,wal,transport-grpc,framework,store,entities,entities,commands,server}")) {
             for (Path module : modules) {
                 try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
                     for (Path file : files.filter(Files::isRegularFile).toList()) {

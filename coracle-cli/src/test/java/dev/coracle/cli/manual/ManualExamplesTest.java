@@ -35,6 +35,8 @@ class ManualExamplesTest {
             "Table",
             "docs/guide/entities.md",
             "Shop",
+            "docs/guide/first-payment.md",
+            "BoxOffice",
             "docs/guide/remote-clients.md",
             "Visitor",
             "docs/guide/requests.md",
