@@ -86,7 +86,7 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
     LongConsumer progress(String verb) {
         return items -> {
             if (isProgressDue()) {
-                print(items == 0 ? "clearing the data of an interrupted import" : items + " items " + verb);
+                print(items == 0 ? "preparing the shards" : items + " items " + verb);
             }
         };
     }

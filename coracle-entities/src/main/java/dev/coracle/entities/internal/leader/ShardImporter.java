@@ -92,7 +92,8 @@ final class ShardImporter {
         try {
             for (boolean hasRoom = true; hasRoom && stored < first + items.size(); stored++) {
                 store(ExportLine.CODEC.decode(items.get(Math.toIntExact(stored - first))));
-                hasRoom = batch.bytes() < Batch.FULL_BYTES && !turn.isOver();
+                boolean isLate = stored - run.items() >= ShardTransferHandler.MIN_STEP_ITEMS && turn.isOver();
+                hasRoom = batch.bytes() < Batch.FULL_BYTES && !isLate;
             }
         } catch (IllegalArgumentException e) {
             failure = EntityStringValidator.shortened(String.valueOf(e.getMessage()), MAX_REASON_CHARS);

@@ -21,6 +21,12 @@ import java.util.stream.Stream;
 
 /** Handles the requests that freeze, export and import a shard, on the shard's leader. */
 record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, PausedCommandClasses paused) {
+    /**
+     * The number of items that a step handles even if its batch's time is up. Each step costs a log entry, so on a busy
+     * host, smaller steps would spend most of their time on replication.
+     */
+    static final int MIN_STEP_ITEMS = 512;
+
     Answer answer(TransferRequest request, Turn<?, ?> turn) {
         if (request instanceof TransferRequest.SetFence && !schemas.usesTags()) {
             return EntityAdminHandler.levelTooLow("freezing or importing", "would keep running commands");
