@@ -53,7 +53,7 @@ class SchemaSimulationTest {
                     "a host without a shape file does not yield",
                     Promise.REFUSAL,
                     "leader/SchemaRecorder",
-                    "recorded.isEmpty() && searchesShapeFile(batch, turn)",
+                    "recorded.isEmpty() && searchesShapeFile(batch, hasValues, turn)",
                     "false"),
             bug(
                     "a host without replicas checks an outdated version",
