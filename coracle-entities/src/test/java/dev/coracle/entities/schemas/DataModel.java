@@ -81,7 +81,7 @@ final class DataModel {
             long number = field.type() == Type.ENUM
                     ? RandomVersion.pick(version.constants, random).id()
                     : field.type() != Type.INT && random.nextInt(30) == 0 ? 1L << 33 : 1 + random.nextInt(999);
-            numbers.put(id, random.nextInt(10) < (previous.containsKey(id) ? 9 : 3) ? number : 0);
+            numbers.put(id, random.nextInt(10) < (previous.containsKey(id) ? 9 : 5) ? number : 0);
         });
         numbers.put(SERIAL, (long) values.size());
         values.add(new Value(role, entity, version, numbers, effect));

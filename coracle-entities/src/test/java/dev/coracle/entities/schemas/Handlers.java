@@ -67,7 +67,7 @@ public final class Handlers {
         entity.table(release.table).put(effect, model.createRecord(version, Role.ROW, key, 0));
         if (effect % EFFECTS == 0) {
             String other = ENTITIES.get((ENTITIES.indexOf(key) + 1) % ENTITIES.size());
-            entity.schedule("t" + effect, entity.now().plusSeconds(effect % 23), command(key, effect + 1));
+            entity.schedule("t" + effect, entity.now().plusSeconds(effect % 7), command(key, effect + 1));
             entity.send(release.type, other, command(other, effect + 2));
             entity.send(release.type, other, command(other, REFUSE), command(key, effect + 3));
         }

@@ -109,7 +109,8 @@ final class RandomVersion {
         hasSecondTable = previous.hasSecondTable;
         for (int count = 2 + random.nextInt(4); changes.size() < count; ) {
             Role role = pick(List.of(Role.values()), random);
-            Change change = pick(List.of(Change.values()), random);
+            // Each version adds a field, because that is the usual change, and the one that a rollback can lose.
+            Change change = changes.isEmpty() ? Change.ADD : pick(List.of(Change.values()), random);
             if (!changes.containsKey(role) && tryChange(role, change, random)) {
                 changes.put(role, change);
             }

@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 @SuppressWarnings("unchecked") // The generated classes are known only at run time.
 final class Release {
     static final String TYPE = "accounts";
-    static final Duration KEY_TIME = Duration.ofSeconds(30);
+    static final Duration KEY_TIME = Duration.ofSeconds(15);
 
     final RandomVersion version;
 

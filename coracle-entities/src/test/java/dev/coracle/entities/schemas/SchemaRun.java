@@ -107,9 +107,9 @@ public final class SchemaRun {
         }
         callers.awaitResponses();
         for (int round = 0; !callers.missingRows(current).isEmpty(); round++) {
-            model.require(round < 10, Promise.EXACTLY_ONCE, "rows are missing", callers.missingRows(current));
+            model.require(round < 20, Promise.EXACTLY_ONCE, "rows are missing", callers.missingRows(current));
             retryParkedWork();
-            cluster.run(Duration.ofSeconds(8));
+            cluster.run(Duration.ofSeconds(3));
         }
     }
 

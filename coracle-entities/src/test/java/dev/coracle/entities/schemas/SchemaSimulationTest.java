@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
 import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.entities.simulation.EntityBugsTest;
 import java.util.List;
+import java.util.Random;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -20,29 +22,29 @@ class SchemaSimulationTest {
     private static final int MAX_SEEDS = 100;
     private static final List<Mutant> BUGS = List.of(
             bug(
-                    "reordered fields are read by position",
+                    "values are read by position",
                     Promise.NO_MISREAD,
                     "conversion/ValueConversion",
-                    "isPositional &= index == i;",
-                    ""),
+                    "return isPositional ? value :",
+                    "return true ? value :"),
             bug(
                     "an older version ignores a newer field",
                     Promise.NO_TRUNCATION,
-                    "conversion/ValueConversion",
-                    "lost != null && !lost.equals(field.type().defaultValue())",
-                    "false"),
+                    "schema/ShardSchemas",
+                    "codec.schema), mode)",
+                    "codec.schema), Mode.LENIENT)"),
             bug(
-                    "a renamed table loses its rows",
+                    "a retry from another version runs again",
                     Promise.EXACTLY_ONCE,
-                    "schema/RecordedSchemas",
-                    "claim(name, known.get(former))",
-                    "claim(name, known.get(former) == null ? null : name)"),
+                    "leader/EntityCallRunner",
+                    "requestKey != null && kept != null",
+                    "requestKey != null && kept != null && kept.commandSchema() == new TaggedValue(call.command()).schemaId()"),
             bug(
-                    "a retry is compared without a conversion",
+                    "a retry from another version is refused",
                     Promise.STORED_RESULTS,
                     "leader/CommandFingerprint",
-                    "checksum(conversion.convert(command, schema, original))",
-                    "checksum(command)"),
+                    "original == null ||",
+                    "true ||"),
             bug(
                     "a replica with an undeclared change is ready",
                     Promise.REFUSAL,
@@ -50,17 +52,11 @@ class SchemaSimulationTest {
                     "versions.contains(own.id) ||",
                     "true ||"),
             bug(
-                    "a host without a shape file does not yield",
-                    Promise.REFUSAL,
-                    "leader/SchemaRecorder",
-                    "recorded.isEmpty() && searchesShapeFile(batch, hasValues, turn)",
-                    "false"),
-            bug(
-                    "a host without replicas checks an outdated version",
+                    "a rollback counts as an undeclared change",
                     Promise.AVAILABILITY,
                     "schema/SchemaGuard",
-                    "directory.hasNoReplicas() &&",
-                    "false &&"),
+                    "isRollback ? List.of() : check.undeclaredChanges()",
+                    "check.undeclaredChanges()"),
             bug(
                     "a migration retires no schema",
                     Promise.MIGRATION,
@@ -84,6 +80,35 @@ class SchemaSimulationTest {
                     System.out.println("SchemaSimulationTest: seed " + seed);
                     assertThat(SchemaRun.failureOf(seed)).as("seed %d", seed).isEmpty();
                 }));
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("background")
+    void aHostWithoutReplicasStartsAfterDeclarationsWereDeleted() {
+        List<RandomVersion> versions = RandomVersion.generate(0);
+        int last = versions.size() - 1;
+        SchemaCluster cluster = new SchemaCluster(1, 4, 1, new DataModel(versions, new Random(1)));
+        try {
+            // Each step has a version, and the oldest version that its declarations cover.
+            for (int[] step : new int[][] {{0, 0}, {last, 0}, {last, last}}) {
+                for (SchemaCluster.Machine machine : cluster.machines) {
+                    machine.stop();
+                    machine.release = new Release(versions, step[0], step[1], null);
+                    machine.isLegacy = step[0] == 0;
+                    machine.start();
+                }
+                cluster.machines.forEach(SchemaCluster.Machine::awaitReady);
+                cluster.awaitPlacement();
+                if (step[0] > step[1]) {
+                    EntityAdmin admin = cluster.operate(() -> EntityAdmin.of(cluster.client, Release.TYPE));
+                    assertThat(admin.migrate(progress -> {}).join().declarationsCanBeDeleted())
+                            .isTrue();
+                }
+            }
+        } finally {
+            cluster.close();
+        }
     }
 
     @Test
