@@ -6,6 +6,7 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
+import dev.coracle.entities.Task;
 import java.time.Duration;
 import java.time.Instant;
 
@@ -13,8 +14,10 @@ import java.time.Instant;
 record Account(long cents, long bookings) {
     static final Table<Long, Booking> BOOKINGS = Table.of("bookings", Long.class, Booking.class);
     static final Topic<Booking> BOOKED = Topic.of("booked", Codec.records(Booking.class));
-    static final EntityType<Account> TYPE =
-            EntityType.of("accounts", Account.class, Operation.class).tables(BOOKINGS);
+    static final Task<Account, Long> NOTIFY = Task.of("notify", Long.class);
+    static final EntityType<Account> TYPE = EntityType.of("accounts", Account.class, Operation.class)
+            .tables(BOOKINGS)
+            .task(NOTIFY);
 
     record Booking(String account, long cents, Instant time) {}
 
@@ -57,6 +60,25 @@ record Account(long cents, long bookings) {
             account.table(BOOKINGS).put(before.bookings, booking);
             account.emit(BOOKED, booking);
             return before.cents + cents;
+        }
+    }
+
+    record DepositAndNotify(long cents) implements Operation {
+        @Override
+        public Long run(Entity<Account> account) {
+            long balance = new Deposit(cents).run(account);
+            account.start("notify-" + balance, NOTIFY, balance);
+            return balance;
+        }
+    }
+
+    /** The command that a {@link #NOTIFY} task returns. It counts the task as a booking. */
+    record Notified() implements Operation {
+        @Override
+        public Long run(Entity<Account> account) {
+            Account before = account.state();
+            account.set(new Account(before.cents, before.bookings + 1));
+            return before.cents;
         }
     }
 

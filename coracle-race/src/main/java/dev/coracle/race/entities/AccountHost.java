@@ -1,8 +1,10 @@
 package dev.coracle.race.entities;
 
 import dev.coracle.RaftHost;
+import dev.coracle.RaftHostBuilder;
 import dev.coracle.StartException;
 import dev.coracle.effects.Publisher;
+import dev.coracle.entities.EntityHost;
 import dev.coracle.node.StorageException;
 import dev.coracle.race.Daemon;
 import dev.coracle.race.Site;
@@ -26,7 +28,9 @@ final class AccountHost {
         /** The heap usage in bytes after a garbage collection. */
         HEAP,
         /** The number of events that this process's publishers have received. */
-        EVENTS
+        EVENTS,
+        /** The number of pending tasks and timers in all replicas. The command that a task returns is a timer. */
+        TASKS_AND_TIMERS
     }
 
     private static final LongAdder PUBLISHED = new LongAdder();
@@ -55,15 +59,21 @@ final class AccountHost {
                     switch (Figure.valueOf(orders.take())) {
                         case HEAP -> Service.usedHeapBytes();
                         case EVENTS -> PUBLISHED.sum();
+                        case TASKS_AND_TIMERS ->
+                            starts.stream()
+                                    .flatMap(start -> start.join().replicas().values().stream())
+                                    .map(replica -> replica.effectsStatus())
+                                    .mapToLong(status -> status.tasks() + status.timers())
+                                    .sum();
                     }));
         }
     }
 
     private static RaftHost start(int number, Site site) {
+        RaftHostBuilder builder = Account.TYPE.addTo(RaftHost.builder(), SHARDS);
+        EntityHost.of(builder).handler(Account.NOTIFY, (balance, attempt) -> new Account.Notified());
         try {
-            return Account.TYPE
-                    .addTo(RaftHost.builder(), SHARDS)
-                    .shards(PlainAccounts.SHARDS, PlainAccounts.TYPE, SHARDS)
+            return builder.shards(PlainAccounts.SHARDS, PlainAccounts.TYPE, SHARDS)
                     .raftAddress(site.address(number))
                     .dataDirectory(site.folder().resolve("host-" + number))
                     .founders(site.addresses().toArray(String[]::new))

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The processes of three hosts, and their client in this process. */
@@ -23,7 +24,7 @@ final class AccountHosts implements AutoCloseable {
     static final String HEAP = "-Xmx256m";
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
-    private static final int POLL_MILLIS = 50;
+    private static final int POLL_MILLIS = 10;
 
     final Entities<Account> entities;
     final Shards<byte[], Long> plain;
@@ -91,10 +92,20 @@ final class AccountHosts implements AutoCloseable {
     }
 
     void awaitEvents(long count) throws IOException, InterruptedException, TrialException {
+        await(AccountHost.Figure.EVENTS, events -> events >= count, "fewer than " + count + " events were published");
+    }
+
+    /** Waits until every replica has applied the commands that all tasks have returned. */
+    void awaitTasks() throws IOException, InterruptedException, TrialException {
+        await(AccountHost.Figure.TASKS_AND_TIMERS, pending -> pending == 0, "some tasks have not completed");
+    }
+
+    private void await(AccountHost.Figure figure, LongPredicate isReached, String failure)
+            throws IOException, InterruptedException, TrialException {
         long beginNanos = System.nanoTime();
-        while (ask(AccountHost.Figure.EVENTS) < count) {
+        while (!isReached.test(ask(figure))) {
             if (System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
-                throw new TrialException("fewer than " + count + " events were published");
+                throw new TrialException(failure);
             }
             Thread.sleep(POLL_MILLIS);
         }

@@ -1,6 +1,7 @@
 package dev.coracle.race.entities;
 
 import dev.coracle.effects.Once;
+import dev.coracle.entities.Page;
 import dev.coracle.race.Report;
 import dev.coracle.race.Spread;
 import dev.coracle.race.TrialException;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
@@ -97,6 +99,50 @@ final class EntitiesRace {
                             many, MANY_IN_FLIGHT, callOnce(large, new Account.DepositAndPostpone(1))))));
             print("deposits a second that add a key and move a timer", name(few), rates[0], name(many), rates[1]);
         }
+    }
+
+    /** Compares deposits that each start a task with plain deposits. The time to complete all tasks is included. */
+    void tasks() throws IOException, InterruptedException, TrialException {
+        try (AccountHosts hosts = new AccountHosts(trials, apart)) {
+            Ledger ledger = new Ledger(accounts, call(hosts, new Account.Open(false)));
+            LongAdder started = new LongAdder();
+            Side starts = ledger.deposits(accounts, MANY_IN_FLIGHT, key -> {
+                started.increment();
+                return hosts.entities.of(key).call(new Account.DepositAndNotify(1));
+            });
+            Side tasks = time -> {
+                long before = started.sum();
+                long beginNanos = System.nanoTime();
+                starts.rate(time);
+                hosts.awaitTasks();
+                return (started.sum() - before) * 1e9 / (System.nanoTime() - beginNanos);
+            };
+            List<Side> sides =
+                    List.of(ledger.deposits(accounts, MANY_IN_FLIGHT, call(hosts, new Account.Deposit(1))), tasks);
+            warmUp(sides);
+            double[][] rates = measure(sides);
+            long completed = countBookings(hosts);
+            if (completed != started.sum()) {
+                throw new TrialException(started.sum() + " tasks were started, but " + completed + " took effect");
+            }
+            print(
+                    Report.format("operations a second, %,d calls in flight", MANY_IN_FLIGHT),
+                    "deposits",
+                    rates[0],
+                    "completed tasks",
+                    rates[1]);
+        }
+    }
+
+    private static long countBookings(AccountHosts hosts) {
+        long bookings = 0;
+        for (Optional<String> after = Optional.of(""); after.isPresent(); ) {
+            Page<String, Account> page =
+                    hosts.entities.list(after.get(), 10_000).join();
+            bookings += page.values().stream().mapToLong(Account::bookings).sum();
+            after = page.next();
+        }
+        return bookings;
     }
 
     private void besidePostgres(AccountHosts hosts, Ledger ledger, Path programs)

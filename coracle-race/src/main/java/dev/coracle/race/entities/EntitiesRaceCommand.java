@@ -34,7 +34,8 @@ public final class EntitiesRaceCommand implements Callable<Integer> {
     /** The benchmarks that this command can run. */
     public enum Part {
         DEPOSITS,
-        SCALE
+        SCALE,
+        TASKS
     }
 
     @Spec
@@ -43,7 +44,8 @@ public final class EntitiesRaceCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "PART",
             description = "deposits: beside a hand-written machine, and all to one account. scale: rate and heap with"
-                    + " 20 times the accounts, each with a timer and a key, beside twice the accounts.  Default: both.")
+                    + " 20 times the accounts, each with a timer and a key, beside twice the accounts. tasks: completed tasks a"
+                    + " second, beside plain deposits. Default: all.")
     private List<Part> parts = List.of(Part.values());
 
     @Option(
@@ -84,6 +86,7 @@ public final class EntitiesRaceCommand implements Callable<Integer> {
                 switch (part) {
                     case DEPOSITS -> race.deposits(postgres);
                     case SCALE -> race.scale();
+                    case TASKS -> race.tasks();
                 }
             }
         } catch (TrialException | SQLException | CompletionException e) {
