@@ -348,7 +348,7 @@ public final class RawNode {
      *
      * <p>The follower accepts no entries until the snapshot arrives in a {@link Ready}. The application must then
      * restore the snapshot, even if it has already applied that index. The request is dropped when the term changes.
-     * This is an extension of raft-rs, and every server in the cluster must support it.
+     * This feature comes from raft-rs and is not in etcd, so every server in the cluster must support it.
      */
     public RequestOutcome requestSnapshot() {
         return server.role().requestSnapshot();

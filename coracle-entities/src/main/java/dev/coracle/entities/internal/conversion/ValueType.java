@@ -98,7 +98,7 @@ public final class ValueType {
         return isScalar() && defaultValue() != null;
     }
 
-    /** Returns the value of a field that the writer did not have, in the representation of {@code Codec.ofShape}. */
+    /** Returns the default value of a field of this type: zero, false, an empty list for a collection, or null. */
     public @Nullable Object defaultValue() {
         if (!isScalar()) {
             return isContainer() && !kind.equals("array") ? List.of() : null;
