@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterKind {
     /** The kind of a cluster that runs an unnamed application. This is the default. */
-    public static final ClusterKind APPLICATION = new ClusterKind(ClusterKindMatcher.APPLICATION);
+    public static final ClusterKind APPLICATION = new ClusterKind(ApplicationKindCompatibility.APPLICATION);
 
     /** The kind of a cluster that runs the store from {@code coracle-store}. The store sets this kind automatically. */
-    public static final ClusterKind STORE = new ClusterKind(ClusterKindMatcher.STORE);
+    public static final ClusterKind STORE = new ClusterKind(ApplicationKindCompatibility.STORE);
 
     private final String text;
 
@@ -39,7 +39,7 @@ public final class ClusterKind {
             throw new IllegalArgumentException("application name: \"" + name
                     + "\" must be 1 to 200 characters, not blank, without control characters");
         }
-        return new ClusterKind(ClusterKindMatcher.NAMED + name);
+        return new ClusterKind(ApplicationKindCompatibility.NAMED + name);
     }
 
     @Override

@@ -5,7 +5,7 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
@@ -225,7 +225,7 @@ public final class GroupRestore {
     private List<String> runOne(OnlineRestoreClient restore, String itsType, List<Boolean> wanted) throws IOException {
         List<String> groups = List.of(Objects.requireNonNull(name));
         GroupDeclaration declared = new GroupDeclaration(
-                groups.get(0), 0, new ImmutableGroupProperties(itsType, ClusterKindMatcher.NONE, false), 0);
+                groups.get(0), 0, new ImmutableGroupProperties(itsType, ApplicationKindCompatibility.NONE, false), 0);
         restore.run(
                 new RestoreStep.Request(List.of(declared), groups, replaces),
                 Objects.requireNonNull(backup),

@@ -6,7 +6,7 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
@@ -205,7 +205,7 @@ public final class HostClient implements AutoCloseable {
     private final Map<String, KnownShards> knownShards = new ConcurrentHashMap<>();
 
     private HostClient(Builder builder, World world) {
-        Caller caller = world.networks().caller(builder.credentials, ClusterKindMatcher.HOST);
+        Caller caller = world.networks().caller(builder.credentials, ApplicationKindCompatibility.HOST);
         World.Worker worker = world.threads().worker("coracle-client");
         Duration timeout = builder.requestTimeout;
         root = new ClientRequestContext(

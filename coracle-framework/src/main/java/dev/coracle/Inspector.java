@@ -1,7 +1,7 @@
 package dev.coracle;
 
 import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.directory.HostDirectoryReader;
@@ -137,10 +137,10 @@ public final class Inspector<C> {
         if (found.file() == null) {
             return List.of(this);
         }
-        if (found.kind().equals(ClusterKindMatcher.HOST)) {
+        if (found.kind().equals(ApplicationKindCompatibility.HOST)) {
             return List.of(new Inspector<>(GroupCatalogueCommand.CODEC, GroupCatalogueCommand::toString));
         }
-        return found.kind().equals(ClusterKindMatcher.NONE)
+        return found.kind().equals(ApplicationKindCompatibility.NONE)
                 ? Stream.concat(Stream.of(this), others.values().stream()).toList()
                 : List.of(others.getOrDefault(found.kind(), this));
     }
@@ -219,7 +219,7 @@ public final class Inspector<C> {
         } catch (IOException | RuntimeException e) {
             // Report an unreadable snapshot only if the directory records its cluster kind. Otherwise, the snapshot may
             // simply belong to another application.
-            if (!found.kind().equals(ClusterKindMatcher.NONE)) {
+            if (!found.kind().equals(ApplicationKindCompatibility.NONE)) {
                 notes.accept("the state in the newest snapshot cannot be read: " + e);
             }
         }

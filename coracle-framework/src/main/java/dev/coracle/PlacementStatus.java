@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.status.DefaultPlacementDetails;
+import dev.coracle.internal.status.SerializablePlacementDetails;
 import java.util.List;
 
 /**
@@ -81,7 +81,7 @@ public record PlacementStatus(
             List<Move> moving,
             List<Move> planned,
             List<String> obstacles) {
-        this(paused, hosts, groups, moving, planned, obstacles, DefaultPlacementDetails.NONE);
+        this(paused, hosts, groups, moving, planned, obstacles, SerializablePlacementDetails.NONE);
     }
 
     /**

@@ -8,11 +8,11 @@ import dev.coracle.effects.Topic;
 import dev.coracle.internal.application.GuardedRequestObserver;
 import dev.coracle.internal.application.GuardedStorageObserver;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.process.ProcessEngine;
-import dev.coracle.internal.settings.ClusterLogEntryId;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.process.ServerProcessAssembler;
+import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.TopicPublisher;
+import dev.coracle.internal.settings.PublisherRegistration;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.node.StorageException;
@@ -599,8 +599,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @param entry the entry as {@code CLUSTER:INDEX}, as given in the message of the {@link StopReason}
      */
     public RaftBuilder<C, R, S> skipEntry(String entry) {
-        ClusterLogEntryId parsed =
-                ClusterLogEntryId.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
+        LogEntryToSkip parsed =
+                LogEntryToSkip.parse(settings.name("skipEntry"), Objects.requireNonNull(entry, "skipEntry"));
         settings.skippedEntries = Stream.concat(settings.skippedEntries.stream(), Stream.of(parsed))
                 .toList();
         return this;
@@ -627,9 +627,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @throws IllegalArgumentException if the topic already has a publisher
      */
     public <T> RaftBuilder<C, R, S> publisher(Topic<T> topic, Publisher<T> publisher) {
-        Map<String, TopicPublisher<?>> all = new TreeMap<>(settings.publishers);
-        TopicPublisher<?> earlier =
-                all.put(topic.name(), new TopicPublisher<>(topic, Objects.requireNonNull(publisher, "publisher")));
+        Map<String, PublisherRegistration<?>> all = new TreeMap<>(settings.publishers);
+        PublisherRegistration<?> earlier = all.put(
+                topic.name(), new PublisherRegistration<>(topic, Objects.requireNonNull(publisher, "publisher")));
         settings.require(
                 earlier == null,
                 "publisher",
@@ -892,7 +892,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
             // that the member cannot adopt a different one from the cluster that it joins.
             checked.dialect = Dialect.NATIVE;
         }
-        return running(ProcessEngine.start(checked, world).root(), world);
+        return running(ServerProcessAssembler.start(checked, world).root(), world);
     }
 
     /**
@@ -900,7 +900,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * keeps the JVM alive until the member stops.
      */
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Raft<C, R, S> running(
-            GroupEngine<C, R, S> root, World world) {
+            GroupMemberAssembler<C, R, S> root, World world) {
         Raft<C, R, S> started = new Raft<>(root, false);
         if (!root.settings().daemonThreads && world.threads() instanceof PlatformThreadWorkerFactory) {
             // One non-daemon thread is enough to keep the JVM alive, so the worker threads can remain daemons.

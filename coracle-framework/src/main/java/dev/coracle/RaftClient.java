@@ -19,7 +19,7 @@ import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.OverriddenBuilderSettingsTracker;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
-import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.transport.ByteBudget;
 import io.grpc.ChannelCredentials;
@@ -288,7 +288,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         settings.results,
                         settings.commandCheck,
                         settings::neededBy,
-                        NativeLogFormat.INSTANCE,
+                        CoracleLogFormat.INSTANCE,
                         nonces,
                         settings.maxEntryBytes,
                         setting -> setting),
@@ -329,7 +329,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                         command -> CommandAppendPreconditions.of(
                                 CompatibilityVersion.needed(command, codec, 0, commandVersion.applyAsInt(command)),
                                 true),
-                        NativeLogFormat.INSTANCE,
+                        CoracleLogFormat.INSTANCE,
                         world.random()::nextLong,
                         builder.maxEntryBytes,
                         setting -> setting),

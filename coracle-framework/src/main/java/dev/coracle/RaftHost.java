@@ -9,11 +9,11 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.hosts.GroupDeclarations;
 import dev.coracle.internal.hosts.RunningHost;
-import dev.coracle.internal.hosts.replicas.GroupClientComponents;
-import dev.coracle.internal.hosts.replicas.ReplicaSlot;
+import dev.coracle.internal.hosts.replicas.GroupClientDependencies;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.UncreatedReplicaPlaceholder;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
-import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -84,9 +84,9 @@ public final class RaftHost implements AutoCloseable {
      */
     @SuppressWarnings("unchecked") // The cast is safe, because slot() checks the group's type.
     public <C, R extends @Nullable Object> RaftClient<C, R> client(String name, GroupType<C, R, ?> type) {
-        ReplicaSlot slot = slot(name, type);
+        ReplicaLifecycleManager slot = slot(name, type);
         return (RaftClient<C, R>) slot.clients().client(() -> {
-            GroupClientComponents client = host.replicas().newClient(slot, type.settings());
+            GroupClientDependencies client = host.replicas().newClient(slot, type.settings());
             return new RaftClient<>(
                     type.settings().withAddsNoEffectsOf(declarations.typeOf(name, type.settings())),
                     client.requests(),
@@ -115,13 +115,13 @@ public final class RaftHost implements AutoCloseable {
             // Fetch the shards' slots, which report whether a shard has been deleted, before creating the clients. If
             // the clients were created first, a shard could be deleted and re-created in between. The cache would then
             // pair the old shard's client with the new shard's slot, and never notice the deletion.
-            List<ReplicaSlot> slots = GroupNames.ofSet(name, declared.shards()).stream()
+            List<ReplicaLifecycleManager> slots = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
             known = new KnownShards(
                     type,
                     new Shards<>(name, declared.shards(), group -> client(group, type)),
-                    () -> slots.stream().anyMatch(ReplicaSlot::isDeleted));
+                    () -> slots.stream().anyMatch(ReplicaLifecycleManager::isDeleted));
             shards.put(name, known);
         }
         return (Shards<C, R>) known.shards();
@@ -139,7 +139,8 @@ public final class RaftHost implements AutoCloseable {
     @SuppressWarnings("unchecked") // The cast is safe, because slot() checks the group's type.
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> replica(
             String name, GroupType<C, R, S> type) {
-        return Optional.ofNullable((GroupEngine<C, R, S>) slot(name, type).running())
+        return Optional.ofNullable(
+                        (GroupMemberAssembler<C, R, S>) slot(name, type).running())
                 .map(engine -> new Raft<>(engine, true));
     }
 
@@ -155,7 +156,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public <C, R extends @Nullable Object, S extends StateMachine<C, R>> Optional<Raft<C, R, S>> pendingReplica(
             String name, GroupType<C, R, S> type) {
-        ReplicaSlot slot = slot(name, type);
+        ReplicaLifecycleManager slot = slot(name, type);
         return host.awaitsOtherHosts(slot)
                 ? Optional.of(new Raft<>(new UncreatedReplicaPlaceholder<C, R, S>(
                         slot.whenRunning(), () -> slot.status().whyNotRunning(), host.root())))
@@ -175,7 +176,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     static <C, R extends @Nullable Object, S extends StateMachine<C, R>> void startService(
-            GroupEngine<C, R, S> engine) {
+            GroupMemberAssembler<C, R, S> engine) {
         GroupService<C, R, S> service = serviceOf(engine);
         if (service != null) {
             service.start(new Raft<>(engine, true));
@@ -184,7 +185,7 @@ public final class RaftHost implements AutoCloseable {
 
     @SuppressWarnings("unchecked") // The engine and its service come from the same GroupType.
     private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> @Nullable
-            GroupService<C, R, S> serviceOf(GroupEngine<C, R, S> engine) {
+            GroupService<C, R, S> serviceOf(GroupMemberAssembler<C, R, S> engine) {
         return (GroupService<C, R, S>) engine.settings().service;
     }
 
@@ -258,7 +259,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is unknown to this host
      */
     public CompletableFuture<@Nullable Void> restart(String name) {
-        ReplicaSlot slot = slot(name);
+        ReplicaLifecycleManager slot = slot(name);
         return requests().withoutResult(reply -> host.restart(slot, reply));
     }
 
@@ -303,7 +304,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public Optional<GroupStatus> status(String name) {
         return Optional.ofNullable(host.replicas().slot(name))
-                .filter(ReplicaSlot::concernsHost)
+                .filter(ReplicaLifecycleManager::concernsHost)
                 .map(slot -> host.status(List.of(slot), groups -> groups.get(0)).join());
     }
 
@@ -345,7 +346,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public Map<String, String> groups() {
         return host.replicas().slots().stream()
-                .collect(Collectors.toUnmodifiableMap(ReplicaSlot::name, ReplicaSlot::type));
+                .collect(Collectors.toUnmodifiableMap(ReplicaLifecycleManager::name, ReplicaLifecycleManager::type));
     }
 
     /** Returns the names of the group types that this host has declared or registered. */
@@ -363,8 +364,8 @@ public final class RaftHost implements AutoCloseable {
      */
     public Map<String, Raft<?, ?, ?>> replicas() {
         Map<String, Raft<?, ?, ?>> running = new TreeMap<>();
-        for (ReplicaSlot slot : host.replicas().own()) {
-            GroupEngine<?, ?, ?> engine = slot.running();
+        for (ReplicaLifecycleManager slot : host.replicas().own()) {
+            GroupMemberAssembler<?, ?, ?> engine = slot.running();
             if (engine != null) {
                 running.put(slot.name(), new Raft<>(engine, true));
             }
@@ -379,7 +380,7 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is unknown to this host
      */
     public Optional<Raft<?, ?, ?>> replica(String name) {
-        GroupEngine<?, ?, ?> engine = slot(name).running();
+        GroupMemberAssembler<?, ?, ?> engine = slot(name).running();
         return engine == null ? Optional.empty() : Optional.of(new Raft<>(engine, true));
     }
 
@@ -480,7 +481,7 @@ public final class RaftHost implements AutoCloseable {
         // cluster's list of groups cannot be read.
         if (!host.root().node().hasStopped()
                 && host.replicas().slots().stream()
-                        .map(ReplicaSlot::row)
+                        .map(ReplicaLifecycleManager::row)
                         .anyMatch(row -> row != null
                                 && row.assignment() != null
                                 && selection.wanted().test(row.name()))) {
@@ -518,7 +519,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void requireNotStopped(GroupMetadata row) {
-        ReplicaSlot slot = host.replicas().slot(row.name(), row.id());
+        ReplicaLifecycleManager slot = host.replicas().slot(row.name(), row.id());
         if (slot != null && slot.status().hasFailed()) {
             throw notRunning(row.name());
         }
@@ -538,8 +539,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void backupGroup(String name, long id, OutputStream out) throws IOException, StorageException {
-        ReplicaSlot slot = host.replicas().slot(name, id);
-        GroupEngine<?, ?, ?> engine = slot == null ? null : slot.running();
+        ReplicaLifecycleManager slot = host.replicas().slot(name, id);
+        GroupMemberAssembler<?, ?, ?> engine = slot == null ? null : slot.running();
         if (engine == null) {
             throw notRunning(name);
         }
@@ -643,8 +644,8 @@ public final class RaftHost implements AutoCloseable {
         return host.root().requests();
     }
 
-    private ReplicaSlot slot(String name) {
-        ReplicaSlot slot = host.replicas().slot(name);
+    private ReplicaLifecycleManager slot(String name) {
+        ReplicaLifecycleManager slot = host.replicas().slot(name);
         if (slot == null) {
             throw new IllegalArgumentException(
                     "group: \"" + name + "\" is not known; this host declares " + declarations
@@ -653,8 +654,8 @@ public final class RaftHost implements AutoCloseable {
         return slot;
     }
 
-    private ReplicaSlot slot(String name, GroupType<?, ?, ?> type) {
-        ReplicaSlot slot = slot(name);
+    private ReplicaLifecycleManager slot(String name, GroupType<?, ?, ?> type) {
+        ReplicaLifecycleManager slot = slot(name);
         requireType(name, slot.type(), type);
         return slot;
     }

@@ -3,7 +3,7 @@ package dev.coracle;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupNames;
@@ -39,7 +39,7 @@ public final class RaftHostBuilder {
     private boolean hasHeartbeatTicks;
 
     RaftHostBuilder() {
-        settings.kind = ClusterKindMatcher.HOST;
+        settings.kind = ApplicationKindCompatibility.HOST;
         settings.dialect = Dialect.NATIVE;
         settings.commandVersion = GroupCatalogueCommand::applicationVersion;
     }

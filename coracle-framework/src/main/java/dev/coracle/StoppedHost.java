@@ -6,7 +6,7 @@ import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.HostBackupRestorer;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
@@ -21,7 +21,7 @@ import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.state.EntryEnvelope;
-import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Entry;
@@ -148,7 +148,7 @@ public final class StoppedHost implements AutoCloseable {
             throw new StartException(
                     StartException.Kind.NO_DATA, path + " holds no host: there is no file " + ClusterIdentityFile.NAME);
         }
-        if (!file.kind().equals(ClusterKindMatcher.HOST)) {
+        if (!file.kind().equals(ApplicationKindCompatibility.HOST)) {
             throw new StartException(
                     StartException.Kind.REFUSED, path + " holds a single member and no host: use StoppedMember");
         }
@@ -422,7 +422,7 @@ public final class StoppedHost implements AutoCloseable {
                 log.lastIndex() + 1,
                 EntryType.NORMAL,
                 new EntryEnvelope.RequireVersion(required).encode());
-        List<Long> skipped = new SkippedEntryFiles(world.disk(), stored.directoryOf(group)).indexes();
+        List<Long> skipped = new SkippedEntryMarkerFiles(world.disk(), stored.directoryOf(group)).indexes();
         GroupBackupFormat.write(
                 BackupHeader.of(world.timeMillis(), identity, file.address(), log.snapshot(), dataBytes, last.index()),
                 data,

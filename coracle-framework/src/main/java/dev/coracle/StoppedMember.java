@@ -6,10 +6,10 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.backup.RestoredLogSummary;
-import dev.coracle.internal.backup.RestoredStoreRevisionLimiter;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
@@ -23,10 +23,10 @@ import dev.coracle.internal.effects.state.LastEventIdFinder;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.state.ConfChangeContextCodec;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.NativeLogFormat;
-import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.node.Disk;
 import dev.coracle.node.LogStore;
@@ -94,7 +94,7 @@ public final class StoppedMember implements AutoCloseable {
         this.snapshots = streams(world, snapshots);
         this.log = log;
         recovered = log.recover(GROUP);
-        LogFormat format = NativeLogFormat.INSTANCE;
+        LogFormat format = CoracleLogFormat.INSTANCE;
         members = new ConfigurationReplayer(
                 recovered.snapshot(), format.initialConfiguration(file.firstMembers()), format.changes(), LOG::warn);
         List<EntryId> terms = recovered.terms();
@@ -304,7 +304,7 @@ public final class StoppedMember implements AutoCloseable {
         if (file.dialect() != Dialect.NATIVE) {
             fault = "is of a cluster that speaks " + ClusterIdentityFile.dialectText(file.dialect())
                     + ", whose members carry no id of their cluster: old ones could not be kept out";
-        } else if (file.kind().equals(ClusterKindMatcher.HOST)) {
+        } else if (file.kind().equals(ApplicationKindCompatibility.HOST)) {
             fault =
                     "is a RaftHost with many groups: write a backup with `cluster backup --from DIR` or StoppedHost, and restore that";
         } else if (file.state() == ClusterIdentityFile.State.LEFT) {
@@ -388,7 +388,7 @@ public final class StoppedMember implements AutoCloseable {
     }
 
     private void write(InputStream data, long dataBytes, OutputStream out) throws IOException, StorageException {
-        List<Long> skipped = new SkippedEntryFiles(world.disk(), directory.path()).indexes();
+        List<Long> skipped = new SkippedEntryMarkerFiles(world.disk(), directory.path()).indexes();
         GroupBackupFormat.write(
                 BackupHeader.of(
                         world.timeMillis(),
@@ -469,7 +469,7 @@ public final class StoppedMember implements AutoCloseable {
     private void maybeAddJump(List<Entry> entries, StoreRevisions revisions, long clusterId)
             throws StartException, IOException, StorageException {
         if (revisions == StoreRevisions.SMALL) {
-            RestoredStoreRevisionLimiter small = new RestoredStoreRevisionLimiter(file.kind());
+            PostRestoreRevisionEntryBuilder small = new PostRestoreRevisionEntryBuilder(file.kind());
             small.readSnapshot(snapshots, recovered.snapshot());
             forEachEntry(small::readEntry);
             entries.add(small.entryAfter(entries.get(entries.size() - 1).id(), clusterId, world.timeMillis()));
@@ -496,7 +496,7 @@ public final class StoppedMember implements AutoCloseable {
                 RestoredGroupBootstrap.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
         List<Entry> entries = new ArrayList<>();
         for (ConfChangeV2 change : changesToBeAlone()) {
-            byte[] data = NativeLogFormat.INSTANCE.changes().encode(change);
+            byte[] data = CoracleLogFormat.INSTANCE.changes().encode(change);
             entries.add(new Entry(term, last.index() + 1 + entries.size(), EntryType.CONF_CHANGE_V2, data));
         }
         if (!log.makeRoom(GROUP, (long) CHANGE_BYTES * (entries.size() + 1))) {

@@ -10,7 +10,7 @@ import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.ReplicaReport;
 import java.util.HexFormat;
@@ -119,7 +119,7 @@ class HostRepliesTest {
                 HostStatusRpc::decode);
     }
 
-    private static void mutate(String sound, RpcCalls.Decoder<?> decoder) {
+    private static void mutate(String sound, RpcClientUtils.Decoder<?> decoder) {
         new Mutations("replies of hosts", SEED).read(HEX.parseHex(sound), 3000, 256 << 10, bytes -> {
             try {
                 return decoder.decode(bytes) != null;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -68,7 +68,7 @@ class RaftClientTest {
     @Test
     void aCallThatIsMeantForAnotherMemberIsNotAnswered() {
         Member impostor = Member.voter(cluster.leader().id(), cluster.follower().raftAddress());
-        byte[] request = RpcCalls.awaitAppliedRequest(impostor.id(), 0, Cluster.PATIENCE.toNanos());
+        byte[] request = RpcClientUtils.awaitAppliedRequest(impostor.id(), 0, Cluster.PATIENCE.toNanos());
         try (Caller caller = World.real().networks().caller(null)) {
             assertThatThrownBy(caller.call(
                             impostor.address(), CallKind.AWAIT_APPLIED.number(), request, Cluster.PATIENCE)::join)

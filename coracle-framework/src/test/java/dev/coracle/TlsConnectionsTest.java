@@ -11,7 +11,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.transport.HostPort;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
@@ -107,8 +107,8 @@ class TlsConnectionsTest {
 
     /** Sends one request without retries. Returns why it failed, or nothing. */
     private static String failure(Caller caller, Raft<?, ?, ?> raft) {
-        return RpcCalls.send(caller, 0, raft.raftAddress(), CallKind.STATUS, new byte[0], Cluster.PATIENCE)
-                .handle((reply, error) -> error == null ? "" : RpcCalls.text(error))
+        return RpcClientUtils.send(caller, 0, raft.raftAddress(), CallKind.STATUS, new byte[0], Cluster.PATIENCE)
+                .handle((reply, error) -> error == null ? "" : RpcClientUtils.text(error))
                 .join();
     }
 
@@ -162,7 +162,7 @@ class TlsConnectionsTest {
         ServerSocket server = open(new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
         DataInputStream in;
         try (Caller caller = World.real().networks().caller(tls("member").channel())) {
-            var unused = RpcCalls.send(
+            var unused = RpcClientUtils.send(
                     caller, 0, "127.0.0.1:" + server.getLocalPort(), CallKind.STATUS, new byte[0], Cluster.PATIENCE);
             in = new DataInputStream(open(server.accept()).getInputStream());
             // The record with the ClientHello.
@@ -220,7 +220,7 @@ class TlsConnectionsTest {
                 .createServerSocket(0, 1, InetAddress.getByName("127.0.0.1")));
         Path authorities = write(directory.resolve("ca"), "authority");
         TlsFiles own = tls("member", authorities);
-        var request = RpcCalls.send(
+        var request = RpcClientUtils.send(
                 caller(own.channel()),
                 0,
                 "127.0.0.1:" + server.getLocalPort(),

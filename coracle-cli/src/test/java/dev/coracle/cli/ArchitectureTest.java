@@ -256,19 +256,19 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsAndTheHostKnowAnEngine() {
-        assertThat(usersOf(".internal.process.ProcessEngine"))
+        assertThat(usersOf(".internal.process.ServerProcessAssembler"))
                 .containsOnly("RaftBuilder", "RootContext", "RunningHost");
-        assertThat(MAIN.get(ROOT + ".internal.member.GroupEngine").getDirectDependenciesToSelf())
+        assertThat(MAIN.get(ROOT + ".internal.member.GroupMemberAssembler").getDirectDependenciesToSelf())
                 .extracting(dependency -> dependency.getOriginClass().getName())
                 .isNotEmpty()
                 .allMatch(name -> name.matches(ROOT + "\\.(Raft|RaftBuilder|RaftHost|internal\\."
-                        + "(hosts\\.root\\.HostPlacementServices|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
+                        + "(hosts\\.root\\.ReplicaPlacementCoordinator|(process|hosts|hosts\\.replicas)\\.[^.]*))"));
     }
 
     @Test
     void aGroupReachesWhatAProcessHasOnceOnlyThroughItsContext() {
         assertThat(pathsToTheHost("Raft")).isEmpty();
-        assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ProcessEngine");
+        assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ServerProcessAssembler");
         assertThat(pathsToTheHost("internal.version.RequiredVersionRaiser"))
                 .contains("RequiredVersionRaiser > DataDirectoryDowngradeGuard > DataDirectory");
     }

@@ -138,7 +138,7 @@ record Rules(String root) {
                 root + ".internal.world.CallbackPool",
                 root + ".internal.application.InitialSnapshotRegistry",
                 // Only TestEntities draws IDs from this class. A simulated member supplies its own environment.
-                root + ".entities.internal.services.DetachedEnvironment",
+                root + ".entities.internal.services.UnitTestShardEnvironment",
                 root + ".testkit.internal.base.Coroutine");
         Stream<Forbidden> threads = Stream.of(
                         Forbidden.members(

@@ -1,7 +1,7 @@
 package dev.coracle.entities;
 
 import dev.coracle.RaftHostBuilder;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,15 +37,15 @@ public final class EntityHost {
         <S, I> @Nullable TaskHandler<S, I> handler(Task<S, I> task);
     }
 
-    private final HostServices services;
+    private final ServiceAndTaskHandlerRegistry services;
 
-    private EntityHost(HostServices services) {
+    private EntityHost(ServiceAndTaskHandlerRegistry services) {
         this.services = services;
     }
 
     /** Returns the registry of the host that the given builder starts. All entity types on that host share the registry. */
     public static EntityHost of(RaftHostBuilder host) {
-        return new EntityHost(host.attachment(HostServices.class, HostServices::new));
+        return new EntityHost(host.attachment(ServiceAndTaskHandlerRegistry.class, ServiceAndTaskHandlerRegistry::new));
     }
 
     /**

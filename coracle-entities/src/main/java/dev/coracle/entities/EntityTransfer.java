@@ -4,7 +4,7 @@ import dev.coracle.HostClient;
 import dev.coracle.entities.internal.client.ClusterFreezer;
 import dev.coracle.entities.internal.client.EntityExporter;
 import dev.coracle.entities.internal.client.EntityImporter;
-import dev.coracle.entities.internal.client.TransferShards;
+import dev.coracle.entities.internal.client.ExportImportRequestSender;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -68,7 +68,8 @@ public final class EntityTransfer {
      * @param progress receives the number of items written so far, and must return quickly
      */
     public Summary exportTo(String type, OutputStream out, LongConsumer progress) throws IOException {
-        return new EntityExporter(TransferShards.of(client, type), freezer::obstacles).writeTo(out, progress);
+        return new EntityExporter(ExportImportRequestSender.of(client, type), freezer::obstacles)
+                .writeTo(out, progress);
     }
 
     /**
@@ -81,7 +82,7 @@ public final class EntityTransfer {
      */
     public Summary importFrom(String type, InputStream in, boolean allowUnfrozen, LongConsumer progress)
             throws IOException {
-        return new EntityImporter(TransferShards.of(client, type), in, newId()).run(allowUnfrozen, progress);
+        return new EntityImporter(ExportImportRequestSender.of(client, type), in, newId()).run(allowUnfrozen, progress);
     }
 
     /** Returns a negative random number, which is never 0 and always has the same encoded length. */

@@ -13,12 +13,12 @@ import dev.coracle.entities.Account.Book;
 import dev.coracle.entities.Account.Open;
 import dev.coracle.entities.Account.Pay;
 import dev.coracle.entities.Account.Run;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Progress;
-import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.format.ParkedJobId;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -48,7 +48,7 @@ class HarmfulJobsTest {
 
     private List<InMemoryShard> shards = newShards();
     private InMemoryShard first = shards.get(0);
-    private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+    private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
     private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
 
     /** The seconds in which the process has crashed. */
@@ -113,7 +113,7 @@ class HarmfulJobsTest {
         shard.apply(batch, log);
         applied.add(batch);
         batch.events().forEach(emit -> booked.add(BOOKED.codec().decode(emit.event())));
-        batch.messages().forEach(message -> shard.apply(Input.CODEC.decode(message.letter()), log));
+        batch.messages().forEach(message -> shard.apply(ShardRequest.CODEC.decode(message.letter()), log));
         return true;
     }
 
@@ -133,14 +133,14 @@ class HarmfulJobsTest {
         }
     }
 
-    private Answer send(InMemoryShard shard, Input request) {
+    private ShardResponse send(InMemoryShard shard, ShardRequest request) {
         var call = new TestShardBatchContext.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
         calls.add(call);
         step(shard);
         return call.outcome().orElseThrow();
     }
 
-    private void sendToAll(Input request) {
+    private void sendToAll(ShardRequest request) {
         shards.forEach(shard -> send(shard, request).orThrow());
     }
 
@@ -170,7 +170,7 @@ class HarmfulJobsTest {
             account.set(new Account(0));
             account.schedule("t", START.plusSeconds(due), job);
         });
-        send(shard, new Input.Call(key, EntitySchema.of(TYPE).requests().encode(call), 0, null, 0));
+        send(shard, new ShardRequest.Call(key, EntitySchema.of(TYPE).requests().encode(call), 0, null, 0));
     }
 
     @ParameterizedTest
@@ -193,7 +193,7 @@ class HarmfulJobsTest {
         assertThat(warnings()).singleElement().asString().contains("of Run are paused");
 
         fatal.deploy(new Book(3)::run);
-        sendToAll(new Input.Resume("Run"));
+        sendToAll(new ShardRequest.Resume("Run"));
         runUntil(level == 9 ? 1005 : 1065);
         assertThat(booked).hasSize(120);
         assertThat(warnings()).isEmpty();
@@ -267,11 +267,11 @@ class HarmfulJobsTest {
         schedule(first, "ann", 1, fatal);
         schedule(shards.get(1), "bob", 50, harmless);
         schedule(shards.get(1), "eve", 50, new Book(2));
-        sendToAll(new Input.Pause("Book"));
+        sendToAll(new ShardRequest.Pause("Book"));
         runUntil(100);
         assertThat(ends).hasSize(3);
         fatal.deploy(new Book(3)::run);
-        send(first, new Input.Unpark(new WorkId("ann", 2), false));
+        send(first, new ShardRequest.Unpark(new ParkedJobId("ann", 2), false));
         runUntil(102);
         assertThat(booked).containsExactly(3L, 1L);
     }
@@ -281,7 +281,7 @@ class HarmfulJobsTest {
     void pausedWorkWaitsWithoutWritesAndThenRunsInOrder(String paused) {
         IntStream.range(0, 600).forEach(i -> schedule(first, "k" + i, 700 - i, new Book(700 - i)));
         schedule(first, "ann", 800, harmless);
-        sendToAll(new Input.Pause(paused));
+        sendToAll(new ShardRequest.Pause(paused));
         runUntil(801);
         applied.clear();
         runUntil(1000);
@@ -290,7 +290,7 @@ class HarmfulJobsTest {
         assertThat(parked()).isEqualTo(601 - booked.size());
 
         booked.clear();
-        sendToAll(new Input.Resume(paused));
+        sendToAll(new ShardRequest.Resume(paused));
         runUntil(1001);
         assertThat(booked.subList(0, 600)).isSorted();
         assertThat(parked()).isZero();
@@ -300,28 +300,41 @@ class HarmfulJobsTest {
     void resumingOneClassFindsItsWorkBehindThatOfAnother() {
         IntStream.range(0, 1200).forEach(i -> schedule(first, "k" + i, 1, new Book(2)));
         schedule(first, "ann", 2, harmless);
-        sendToAll(new Input.Pause("Book"));
-        sendToAll(new Input.Pause("Run"));
+        sendToAll(new ShardRequest.Pause("Book"));
+        sendToAll(new ShardRequest.Pause("Run"));
         runUntil(3);
-        sendToAll(new Input.Resume("Run"));
+        sendToAll(new ShardRequest.Resume("Run"));
         runUntil(4);
         assertThat(booked).containsExactly(1L);
     }
 
     @Test
     void aPauseNeedsACommandClassAndLevel9() {
-        assertThat(send(first, new Input.Pause("Bookings")).problem().text()).endsWith("[Book, Open, Pay, Run]");
+        assertThat(send(first, new ShardRequest.Pause("Bookings")).problem().text())
+                .endsWith("[Book, Open, Pay, Run]");
         level = 8;
-        assertThat(send(first, new Input.Pause("Book")).problem().text()).contains("require --level 9");
+        assertThat(send(first, new ShardRequest.Pause("Book")).problem().text()).contains("require --level 9");
         assertThat(warnings()).isEmpty();
     }
 
     @Test
     void aSuspicionOfTheEarlierReleasePausesNothing() {
-        var end = Progress.Cursor.END;
-        var suspicions = List.of(new Progress.Suspicion("Book", 3, START.toEpochMilli()));
-        var stored =
-                new Progress(0, 0, 0, 0, end, end, end, end, null, Progress.NONE.counts(), suspicions, Map.of(), null);
+        var end = ShardCountersAndCursors.Cursor.END;
+        var suspicions = List.of(new ShardCountersAndCursors.Suspicion("Book", 3, START.toEpochMilli()));
+        var stored = new ShardCountersAndCursors(
+                0,
+                0,
+                0,
+                0,
+                end,
+                end,
+                end,
+                end,
+                null,
+                ShardCountersAndCursors.NONE.counts(),
+                suspicions,
+                Map.of(),
+                null);
         first.apply(new Batch(0, stored, List.of(), List.of(), List.of()), log);
         schedule(first, "ann", 0, new Book(1));
         runUntil(1);
@@ -377,13 +390,14 @@ class HarmfulJobsTest {
         HexFormat hex = HexFormat.of();
         schedule(first, "ann", 1, fatal);
         runUntil(20);
-        for (Input request : List.of(new Input.Pause("Book"), new Input.ListPaused(), new Input.Resume("Run"))) {
-            lines.add("request " + hex.formatHex(Input.CODEC.encode(request)));
-            lines.add("answer " + hex.formatHex(Answer.CODEC.encode(send(first, request))));
+        for (ShardRequest request : List.of(
+                new ShardRequest.Pause("Book"), new ShardRequest.ListPaused(), new ShardRequest.Resume("Run"))) {
+            lines.add("request " + hex.formatHex(ShardRequest.CODEC.encode(request)));
+            lines.add("answer " + hex.formatHex(ShardResponse.CODEC.encode(send(first, request))));
         }
         applied.stream()
                 .filter(batch -> !batch.progress().suspicions().isEmpty())
-                .forEach(batch -> lines.add("batch " + hex.formatHex(Input.CODEC.encode(batch))));
+                .forEach(batch -> lines.add("batch " + hex.formatHex(ShardRequest.CODEC.encode(batch))));
         assertThat(lines).isEqualTo(Files.readAllLines(Path.of("src/test/resources/pauses-9.txt")));
     }
 
@@ -392,9 +406,21 @@ class HarmfulJobsTest {
         Run twice = rule(account -> {});
         twice.deploy(account -> List.of("a", "b").forEach(key -> account.send(TYPE, key, twice)));
         // Begins near both limits, to save time.
-        var end = Progress.Cursor.END;
-        var crowded = new Progress(
-                0, 0, 0, 99_000, end, end, end, end, null, Progress.NONE.counts(), List.of(), Map.of(), null);
+        var end = ShardCountersAndCursors.Cursor.END;
+        var crowded = new ShardCountersAndCursors(
+                0,
+                0,
+                0,
+                99_000,
+                end,
+                end,
+                end,
+                end,
+                null,
+                ShardCountersAndCursors.NONE.counts(),
+                List.of(),
+                Map.of(),
+                null);
         first.apply(new Batch(0, crowded, List.of(), List.of(), List.of()), log);
         first.apply(
                 new Letter("a", EntitySchema.of(TYPE).requests().encode(twice), "b", "accounts", "", null, null, 10),

@@ -2,8 +2,8 @@ package dev.coracle.entities;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.ShardResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,16 +16,17 @@ class ProblemFormatsTest {
     @Test
     void eachKindOfProblemKeepsItsBytes() throws IOException {
         HexFormat hex = HexFormat.of();
-        List<Problem> problems = Stream.of(Problem.Kind.values())
-                .map(kind -> new Problem(kind, kind == Problem.Kind.REFUSED ? "code" : "", "text"))
+        List<RequestFailureReason> problems = Stream.of(RequestFailureReason.Kind.values())
+                .map(kind ->
+                        new RequestFailureReason(kind, kind == RequestFailureReason.Kind.REFUSED ? "code" : "", "text"))
                 .toList();
         List<String> fixture = Files.readAllLines(Path.of("src/test/resources/problems-1.txt"));
 
         assertThat(problems)
-                .map(problem -> hex.formatHex(Answer.CODEC.encode(Answer.of(problem))))
+                .map(problem -> hex.formatHex(ShardResponse.CODEC.encode(ShardResponse.of(problem))))
                 .isEqualTo(fixture);
         assertThat(fixture)
-                .map(line -> Answer.CODEC.decode(hex.parseHex(line)).problem())
+                .map(line -> ShardResponse.CODEC.decode(hex.parseHex(line)).problem())
                 .isEqualTo(problems);
     }
 }

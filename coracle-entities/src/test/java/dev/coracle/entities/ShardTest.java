@@ -18,14 +18,14 @@ import dev.coracle.entities.Account.Book;
 import dev.coracle.entities.Account.Bookings;
 import dev.coracle.entities.Account.Open;
 import dev.coracle.entities.Account.Pay;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
-import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Test;
 /** Drives one shard batch by batch. */
 class ShardTest {
     private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
-    private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+    private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
     private final List<Batch> batches = new ArrayList<>();
     private int level = 9;
     private InMemoryShard shard = ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/0"), level);
@@ -62,14 +62,14 @@ class ShardTest {
         return EntitySchema.of(TYPE).requests().encode(request);
     }
 
-    private TestShardBatchContext.LocalCall queue(Input request) {
+    private TestShardBatchContext.LocalCall queue(ShardRequest request) {
         var call = new TestShardBatchContext.LocalCall(request, DecidingStateMachine.Mode.SINGLE);
         calls.add(call);
         return call;
     }
 
     private TestShardBatchContext.LocalCall call(Command<Account, ?> command) {
-        return queue(new Input.Call("ann", bytes(command), 0, null, 0));
+        return queue(new ShardRequest.Call("ann", bytes(command), 0, null, 0));
     }
 
     private void receive(byte[] command) {
@@ -109,7 +109,7 @@ class ShardTest {
         Batch first = decide();
         call(new Open(2));
         Batch rival = decide();
-        assertThat(shard.query(new Input.Find("ann", 0, 0)).value()).isEmpty();
+        assertThat(shard.query(new ShardRequest.Find("ann", 0, 0)).value()).isEmpty();
         shard.apply(first, log);
         assertThatThrownBy(() -> shard.apply(rival, log)).isInstanceOf(CommandRefusedException.class);
         call(new Open(3));
@@ -141,7 +141,7 @@ class ShardTest {
         }
         settle();
         assertThat(batches.stream()
-                        .mapToInt(batch -> Input.CODEC.encode(batch).length)
+                        .mapToInt(batch -> ShardRequest.CODEC.encode(batch).length)
                         .max()
                         .orElseThrow())
                 .isBetween(1 << 20, Batch.MAX_BYTES);
@@ -149,7 +149,7 @@ class ShardTest {
 
     @Test
     void aDeletedEntityLeavesNoRowAndRunsNoTimer() {
-        queue(new Input.Call("ann", bytes(new Open(0)), 0, "key", 0));
+        queue(new ShardRequest.Call("ann", bytes(new Open(0)), 0, "key", 0));
         call(rule(account -> {
             account.schedule("bad", now, broken());
             for (int i = 0; i < 700; i++) {
@@ -225,7 +225,7 @@ class ShardTest {
         RaftException failure = call.outcome().orElseThrow().problem().exception();
         assertThat(failure.certainty()).isEqualTo(RaftException.Certainty.RETRY);
         assertThat(failure).hasMessageContaining("cannot decode the state for \"ann\"");
-        Answer found = shard.query(new Input.Find("ann", 0, 0));
+        ShardResponse found = shard.query(new ShardRequest.Find("ann", 0, 0));
         assertThat(found.value()).isEqualTo(later);
         assertThat(EntitySchema.of(TYPE).states().read(later, found)).isEqualTo(new Account(5));
         var newer = Codec.ofType(Later[].class);
@@ -237,27 +237,29 @@ class ShardTest {
     @Test
     void anOrdinaryCallCannotAdministerOrCarryABatch() {
         call(new Open(1));
-        var forged = List.of(queue(decide()), queue(new Input.Inspect("ann", 0)));
+        var forged = List.of(queue(decide()), queue(new ShardRequest.Inspect("ann", 0)));
         settle();
         assertThat(forged)
                 .allMatch(call -> call.outcome().orElseThrow().problem().text().contains("cannot be sent in this way"));
     }
 
-    private static List<Input> requests() {
+    private static List<ShardRequest> requests() {
         return List.of(
-                new Input.Call("ann", bytes(new Pay("bob", 1)), 7, "key", 0),
-                new Input.Ask("ann", bytes(new Bookings()), 7, 0),
-                new Input.Find("ann", 7, 0),
-                new Input.ListStates("", 5, 7, 0),
-                new Input.Inspect("ann", 7),
-                new Input.ListParked(new WorkId("a", 1), 5, 7),
-                new Input.Unpark(new WorkId("ann", 9), true),
+                new ShardRequest.Call("ann", bytes(new Pay("bob", 1)), 7, "key", 0),
+                new ShardRequest.Ask("ann", bytes(new Bookings()), 7, 0),
+                new ShardRequest.Find("ann", 7, 0),
+                new ShardRequest.ListStates("", 5, 7, 0),
+                new ShardRequest.Inspect("ann", 7),
+                new ShardRequest.ListParked(new ParkedJobId("a", 1), 5, 7),
+                new ShardRequest.Unpark(new ParkedJobId("ann", 9), true),
                 new Letter("ann", bytes(new Book(1)), "bob", "shops", "shops", bytes(new Book(1)), null));
     }
 
     /** Sends a request in the way that its kind takes. */
-    private Answer serve(Input request) {
-        if (request instanceof Input.Ask || request instanceof Input.Find || request instanceof Input.ListStates) {
+    private ShardResponse serve(ShardRequest request) {
+        if (request instanceof ShardRequest.Ask
+                || request instanceof ShardRequest.Find
+                || request instanceof ShardRequest.ListStates) {
             return shard.query(request);
         }
         var call = new TestShardBatchContext.LocalCall(request, DecidingStateMachine.Mode.ADMINISTRATION);
@@ -267,7 +269,7 @@ class ShardTest {
             calls.add(call);
         }
         settle();
-        return call.outcome().orElse(Answer.EMPTY);
+        return call.outcome().orElse(ShardResponse.EMPTY);
     }
 
     /** The batches have a mark, and every kind of row. Released bytes must stay readable: add a file instead of changing this one. */
@@ -284,17 +286,17 @@ class ShardTest {
         settle();
         List<String> lines = new ArrayList<>();
         HexFormat hex = HexFormat.of();
-        for (Input request : Stream.concat(
-                        requests().stream(), Stream.of(new Input.Call("eve", bytes(new Book(1)), 7, "key", 0)))
+        for (ShardRequest request : Stream.concat(
+                        requests().stream(), Stream.of(new ShardRequest.Call("eve", bytes(new Book(1)), 7, "key", 0)))
                 .toList()) {
-            lines.add("request " + hex.formatHex(Input.CODEC.encode(request)));
-            Answer answer = serve(request);
+            lines.add("request " + hex.formatHex(ShardRequest.CODEC.encode(request)));
+            ShardResponse answer = serve(request);
             // The report of a command that cannot be decoded has a line number.
-            if (!(request instanceof Input.Inspect || request instanceof Input.ListParked)) {
-                lines.add("answer " + hex.formatHex(Answer.CODEC.encode(answer)));
+            if (!(request instanceof ShardRequest.Inspect || request instanceof ShardRequest.ListParked)) {
+                lines.add("answer " + hex.formatHex(ShardResponse.CODEC.encode(answer)));
             }
         }
-        serve(new Input.Unpark(
+        serve(new ShardRequest.Unpark(
                 RowKeys.workIdOf(shard.rows().stream()
                         .map(Batch.Write::key)
                         .filter(key -> key[0] == RowKeys.PARKED)
@@ -303,12 +305,12 @@ class ShardTest {
                 true));
         // The report's schema may gain fields, so keep the one in the fixture.
         List<String> fixture = Files.readAllLines(Path.of("src/test/resources/formats-1.txt"));
-        byte[] shape = Answer.CODEC
+        byte[] shape = ShardResponse.CODEC
                 .decode(hex.parseHex(fixture.get(lines.size()).substring("report ".length())))
                 .shape();
-        byte[] report = serve(new Input.Inspect("ann", 7)).value();
-        lines.add("report " + hex.formatHex(Answer.CODEC.encode(new Answer(report, null, shape))));
-        batches.forEach(batch -> lines.add("batch " + hex.formatHex(Input.CODEC.encode(batch))));
+        byte[] report = serve(new ShardRequest.Inspect("ann", 7)).value();
+        lines.add("report " + hex.formatHex(ShardResponse.CODEC.encode(new ShardResponse(report, null, shape))));
+        batches.forEach(batch -> lines.add("batch " + hex.formatHex(ShardRequest.CODEC.encode(batch))));
         lines.add("head "
                 + hex.formatHex(shard.rows().stream()
                         .filter(row -> row.key()[0] == 'H')
@@ -319,9 +321,9 @@ class ShardTest {
         assertThat(lines).isEqualTo(fixture);
     }
 
-    private static Input taggedCall() {
+    private static ShardRequest taggedCall() {
         Pay pay = new Pay("bob", 1);
-        return new Input.Call(
+        return new ShardRequest.Call(
                 "ann", EntitySchema.of(TYPE).version().classOf(pay).schema().inline(bytes(pay)), 7, "key", 1);
     }
 
@@ -330,25 +332,29 @@ class ShardTest {
         call(new Open(1000));
         settle();
         Mutations mutations = new Mutations("requests", 1);
-        for (Input request : Stream.of(
+        for (ShardRequest request : Stream.of(
                         requests(),
                         batches,
-                        List.of(new Input.Pause("Book"), new Input.Resume("Book"), new Input.Migrate(), taggedCall()))
-                .<Input>flatMap(List::stream)
+                        List.of(
+                                new ShardRequest.Pause("Book"),
+                                new ShardRequest.Resume("Book"),
+                                new ShardRequest.Migrate(),
+                                taggedCall()))
+                .<ShardRequest>flatMap(List::stream)
                 .toList()) {
-            mutations.read(Input.CODEC.encode(request), 300, 16 << 20, bytes -> {
-                Input decoded;
+            mutations.read(ShardRequest.CODEC.encode(request), 300, 16 << 20, bytes -> {
+                ShardRequest decoded;
                 try {
-                    decoded = Input.CODEC.decode(bytes);
+                    decoded = ShardRequest.CODEC.decode(bytes);
                 } catch (IllegalArgumentException refused) {
                     return false;
                 }
-                return Answer.CODEC.encode(serve(decoded)).length > 0;
+                return ShardResponse.CODEC.encode(serve(decoded)).length > 0;
             });
         }
-        mutations.read(Answer.CODEC.encode(serve(new Input.Inspect("ann", 7))), 500, 4 << 20, bytes -> {
+        mutations.read(ShardResponse.CODEC.encode(serve(new ShardRequest.Inspect("ann", 7))), 500, 4 << 20, bytes -> {
             try {
-                Answer answer = Answer.CODEC.decode(bytes);
+                ShardResponse answer = ShardResponse.CODEC.decode(bytes);
                 return EntityValueCodec.REPORTS.read(answer.orThrow(), answer) != null;
             } catch (IllegalArgumentException | RaftException refused) {
                 return false;

@@ -14,9 +14,9 @@ import dev.coracle.entities.Account.Bookings;
 import dev.coracle.entities.Account.Open;
 import dev.coracle.entities.Account.Pay;
 import dev.coracle.entities.Account.Run;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
@@ -42,7 +42,7 @@ class SimulatedEntitiesTest {
     private static final String SHARD = "accounts/0";
     private static final EntityType<Account> NONE = EntityType.of("none", Account.class, Account.Op.class);
     private SimulatedHosts hosts;
-    private GroupType<Input, Answer, ShardStateMachine> type =
+    private GroupType<ShardRequest, ShardResponse, ShardStateMachine> type =
             ShardGroupTypeFactory.of(TYPE, group -> new InMemoryShard(TYPE, group));
     private final List<Integer> hung = new ArrayList<>();
 
@@ -53,7 +53,7 @@ class SimulatedEntitiesTest {
                         3,
                         builder -> builder.type(ShardGroupTypeFactory.of(NONE, group -> new InMemoryShard(NONE, group)))
                                 .publisher(BOOKED, Publisher.blocking(events -> {})))
-                .shards("accounts", type, shards, Input.CODEC, Answer.CODEC);
+                .shards("accounts", type, shards, ShardRequest.CODEC, ShardResponse.CODEC);
         IntStream.range(0, 3).forEach(hosts::start);
         await(() -> IntStream.range(0, 3).allMatch(host -> hosts.host(host) != null));
         hosts.run(Duration.ofSeconds(1));
@@ -352,7 +352,7 @@ class SimulatedEntitiesTest {
                 .contains("only the leader of this group proposes");
         assertThat(outcome(on(0).of("ann")
                         .call(rule(account ->
-                                client.query(new Input.Find("ann", 0, 0)).join()))))
+                                client.query(new ShardRequest.Find("ann", 0, 0)).join()))))
                 .contains("must not wait");
     }
 

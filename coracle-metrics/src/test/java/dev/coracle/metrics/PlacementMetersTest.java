@@ -3,7 +3,7 @@ package dev.coracle.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.PlacementStatus;
-import dev.coracle.internal.status.DefaultPlacementDetails;
+import dev.coracle.internal.status.SerializablePlacementDetails;
 import dev.coracle.node.text.Phrase;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -68,10 +68,10 @@ class PlacementMetersTest {
                 List.of(new PlacementStatus.Move("g", List.of(), 3)),
                 List.of(),
                 List.of(),
-                new DefaultPlacementDetails(
+                new SerializablePlacementDetails(
                         Map.of(),
                         Map.of(),
-                        Map.of("g", new DefaultPlacementDetails.MoveProgress(bytes, Duration.ZERO, failure)),
+                        Map.of("g", new SerializablePlacementDetails.MoveProgress(bytes, Duration.ZERO, failure)),
                         Map.of(),
                         List.of()));
     }

@@ -1,8 +1,8 @@
 package dev.coracle.store;
 
 import com.google.protobuf.ByteString;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.StoreRequestValidator;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +24,7 @@ public sealed interface Op {
 
     /** Returns an operation that sets a key to a value, without a lease. Both strings are encoded as UTF-8. */
     static Put put(String key, String value) {
-        return put(StructureKeyNaming.utf8("key", key), StructureKeyNaming.utf8("value", value));
+        return put(LockAndMapKeyNaming.utf8("key", key), LockAndMapKeyNaming.utf8("value", value));
     }
 
     /** Returns an operation that deletes all keys in a span. */

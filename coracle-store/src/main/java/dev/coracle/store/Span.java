@@ -1,7 +1,7 @@
 package dev.coracle.store;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.util.Comparator;
 import java.util.Objects;
 
@@ -38,7 +38,7 @@ public record Span(ByteString key, ByteString end) {
 
     /** Returns a span that contains only the given key, encoded as UTF-8. */
     public static Span of(String key) {
-        return of(StructureKeyNaming.utf8("key", key));
+        return of(LockAndMapKeyNaming.utf8("key", key));
     }
 
     /** Returns the span of all keys that start with the given bytes. */
@@ -55,7 +55,7 @@ public record Span(ByteString key, ByteString end) {
 
     /** Returns the span of all keys that start with the given string, encoded as UTF-8. */
     public static Span prefix(String prefix) {
-        return prefix(StructureKeyNaming.utf8("prefix", prefix));
+        return prefix(LockAndMapKeyNaming.utf8("prefix", prefix));
     }
 
     /** Returns the span that contains every key. */

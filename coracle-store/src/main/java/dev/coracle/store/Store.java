@@ -16,13 +16,13 @@ import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.TracedCall;
 import dev.coracle.store.internal.facade.DefaultProcessNameProvider;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.member.HostedStoreConnection;
+import dev.coracle.store.internal.member.HostToStoreGroupConnection;
 import dev.coracle.store.internal.member.HostedStoreService;
 import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.StoreStateMachine;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import dev.coracle.store.internal.wire.Wire;
 import java.time.Duration;
 import java.util.List;
@@ -101,7 +101,7 @@ public interface Store extends AutoCloseable {
          * {@link #world}.
          */
         public Builder processName(String value) {
-            StructureKeyNaming.utf8("processName", value);
+            LockAndMapKeyNaming.utf8("processName", value);
             if (value.isEmpty() || value.length() > 200) {
                 throw new IllegalArgumentException(
                         "processName: " + value.length() + " characters, must be from 1 to 200");
@@ -165,7 +165,7 @@ public interface Store extends AutoCloseable {
          */
         public Store on(RaftHost host) {
             return open(
-                    new HostedStoreConnection(host),
+                    new HostToStoreGroupConnection(host),
                     host.requestObserver().orElse(null),
                     world == null ? World.real() : world,
                     () -> CompletableFuture.completedFuture(true));
@@ -279,7 +279,7 @@ public interface Store extends AutoCloseable {
     }
 
     private String requirePlain(String name) {
-        if (!StructureKeyNaming.escape(name).equals(name)) {
+        if (!LockAndMapKeyNaming.escape(name).equals(name)) {
             throw new UnsupportedOperationException("name: " + name + " has a %, / or :, which "
                     + getClass().getName() + " would escape; it must implement lockAt and electionAt");
         }

@@ -291,13 +291,13 @@ class ReferenceTest {
     @CsvSource(delimiter = '|', textBlock = """
             one request                     | store.internal.wire.Wire                     | MAX_REQUEST_BYTES
             one key                         | store.internal.model.StoreRequestValidator              | MAX_KEY_BYTES
-            the name of a lock              | store.internal.model.StructureKeyNaming                   | MAX_NAME_CHARS
+            the name of a lock              | store.internal.model.LockAndMapKeyNaming                   | MAX_NAME_CHARS
             operations in a list            | store.internal.model.StoreRequestValidator              | MAX_OPERATIONS
             a result that is not            | store.internal.model.ReadEvaluator                  | MAX_RESULT_BYTES
             pending requests of one process | store.internal.client.PendingRequestQuota                  | MAX_REQUESTS
             range reads                     | store.internal.member.QueryWorker                   | MAX_QUEUED
             listeners of one process        | store.internal.client.WatchListenerExecutor       | MAX_THREADS
-            nesting depth of records        | internal.records.ValueWriter                 | MAX_DEPTH
+            nesting depth of records        | internal.records.BinaryValueWriter                 | MAX_DEPTH
             commands of one                 | internal.state.ClientSessionTable                      | WINDOW
             sessions                        | internal.state.ClientSessionTable                      | MAX_SESSIONS
             results that all sessions keep  | internal.state.ClientSessionTable                      | MAX_BYTES

@@ -10,13 +10,13 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.services.DetachedEnvironment;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import java.io.ByteArrayInputStream;
@@ -72,12 +72,12 @@ final class RedeployableShard implements EntityShardRouter.Shard {
         }
     }
 
-    private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+    private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
     private final Queue<LocalCall> calls = new ArrayDeque<>();
     private Instant now = Instant.ofEpochSecond(1_000_000);
 
     final List<Batch.Send> undelivered = new ArrayList<>();
-    final HostServices services = new HostServices();
+    final ServiceAndTaskHandlerRegistry services = new ServiceAndTaskHandlerRegistry();
     Directory directory = new Directory();
     InMemoryShard machine;
     int level = 9;
@@ -89,7 +89,7 @@ final class RedeployableShard implements EntityShardRouter.Shard {
     String tryDeploy(EntityType<?> type) {
         InMemoryShard next = new InMemoryShard(type, type.name() + "/0");
         next.setSchemaStore(directory);
-        next.setEnvironment(new DetachedEnvironment(services, () -> now, Runnable::run, now));
+        next.setEnvironment(new UnitTestShardEnvironment(services, () -> now, Runnable::run, now));
         String problem = next.startProblem(level);
         if (!problem.isEmpty()) {
             return "does not start: " + problem;
@@ -137,13 +137,13 @@ final class RedeployableShard implements EntityShardRouter.Shard {
 
     void deliver() {
         while (!undelivered.isEmpty()) {
-            machine.apply(Input.CODEC.decode(undelivered.remove(0).letter()), log);
+            machine.apply(ShardRequest.CODEC.decode(undelivered.remove(0).letter()), log);
             settle();
         }
     }
 
     private void settle() {
-        for (Input batch;
+        for (ShardRequest batch;
                 (batch = machine.decide(ShardAccess.turn(calls, now, level)).orElse(null)) != null; ) {
             machine.apply(batch, log);
             undelivered.addAll(((Batch) batch).messages());
@@ -152,8 +152,9 @@ final class RedeployableShard implements EntityShardRouter.Shard {
 
     @Override
     public <T> CompletableFuture<T> call(
-            Input request, DecidingStateMachine.Mode mode, Duration timeout, Function<Answer, T> reader) {
-        Input sent = hasOldCallers && request instanceof Input.Versioned newer ? newer.forOlderLeader() : request;
+            ShardRequest request, DecidingStateMachine.Mode mode, Duration timeout, Function<ShardResponse, T> reader) {
+        ShardRequest sent =
+                hasOldCallers && request instanceof ShardRequest.Versioned newer ? newer.forOlderLeader() : request;
         LocalCall call = new LocalCall(sent, mode);
         if (mode == DecidingStateMachine.Mode.QUERY) {
             call.answer(machine.query(sent));

@@ -10,8 +10,8 @@ import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.Query;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.schemas.DataModel.Promise;
@@ -44,7 +44,7 @@ final class SchemaCallers {
     private final SchemaCluster cluster;
     private final DataModel model;
     private final Random random;
-    private final Shards<Input, Answer> shards;
+    private final Shards<ShardRequest, ShardResponse> shards;
     private final List<CompletableFuture<?>> pending = new ArrayList<>();
     private long nextEffect;
 
@@ -159,8 +159,11 @@ final class SchemaCallers {
         EntityShardRouter.Shard shard = new EntityShardRouter.Shard() {
             @Override
             public <T> CompletableFuture<T> call(
-                    Input request, DecidingStateMachine.Mode mode, Duration time, Function<Answer, T> reader) {
-                Input sent = caller.isLegacy ? ((Input.Versioned) request).forOlderLeader() : request;
+                    ShardRequest request,
+                    DecidingStateMachine.Mode mode,
+                    Duration time,
+                    Function<ShardResponse, T> reader) {
+                ShardRequest sent = caller.isLegacy ? ((ShardRequest.Versioned) request).forOlderLeader() : request;
                 return shards.all().get(shards.indexOf(entity)).call(sent, mode, time, reader);
             }
         };

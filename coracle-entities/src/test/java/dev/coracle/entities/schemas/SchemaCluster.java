@@ -8,10 +8,10 @@ import dev.coracle.RaftHost;
 import dev.coracle.RaftHostBuilder;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -201,19 +201,19 @@ final class SchemaCluster {
     }
 
     @SuppressWarnings("unchecked") // The proxy implements the interfaces of a shard.
-    private GroupType<Input, Answer, ?> groupType(Machine machine) {
+    private GroupType<ShardRequest, ShardResponse, ?> groupType(Machine machine) {
         Release release = machine.release;
         Handlers handlers = new Handlers(model, release, machine.mustBeRefused);
         if (!machine.isLegacy) {
             return ShardGroupTypeFactory.of(release.type, group -> (ShardStateMachine)
                     intercept(new InMemoryShard(release.type, group), handlers, ShardStateMachine.class));
         }
-        GroupType<Input, Answer, StateMachine<Input, Answer>> type = GroupType.of(
+        GroupType<ShardRequest, ShardResponse, StateMachine<ShardRequest, ShardResponse>> type = GroupType.of(
                 Release.TYPE,
-                group -> (StateMachine<Input, Answer>) intercept(
+                group -> (StateMachine<ShardRequest, ShardResponse>) intercept(
                         legacyShard(release, group), handlers, DecidingStateMachine.class, QueryableStateMachine.class),
-                Input.CODEC,
-                Answer.CODEC);
+                ShardRequest.CODEC,
+                ShardResponse.CODEC);
         SchemaVersion version = EntitySchema.of(release.type).version();
         List<VersionedCodec> codecs = new ArrayList<>(List.of(version.state, version.requests));
         List.of(release.version.command, "Read")

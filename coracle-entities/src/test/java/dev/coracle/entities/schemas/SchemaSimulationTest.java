@@ -48,13 +48,13 @@ class SchemaSimulationTest {
             bug(
                     "a replica with an undeclared change is ready",
                     Promise.REFUSAL,
-                    "schema/SchemaGuard",
+                    "schema/SchemaDeploymentValidator",
                     "versions.contains(own.id) ||",
                     "true ||"),
             bug(
                     "a rollback counts as an undeclared change",
                     Promise.AVAILABILITY,
-                    "schema/SchemaGuard",
+                    "schema/SchemaDeploymentValidator",
                     "isRollback ? List.of() : check.undeclaredChanges()",
                     "check.undeclaredChanges()"),
             bug(

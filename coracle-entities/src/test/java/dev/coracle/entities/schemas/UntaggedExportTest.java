@@ -11,7 +11,7 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityExporter;
 import dev.coracle.entities.internal.client.EntityImporter;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.client.TransferShards;
+import dev.coracle.entities.internal.client.ExportImportRequestSender;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -55,8 +55,8 @@ class UntaggedExportTest {
     private final RedeployableShard source = new RedeployableShard();
     private final ByteArrayOutputStream file = new ByteArrayOutputStream();
 
-    private static TransferShards shardsOf(RedeployableShard shard) {
-        return new TransferShards("counters", EntityShardRouter.toOne(shard));
+    private static ExportImportRequestSender shardsOf(RedeployableShard shard) {
+        return new ExportImportRequestSender("counters", EntityShardRouter.toOne(shard));
     }
 
     private void export() throws IOException {

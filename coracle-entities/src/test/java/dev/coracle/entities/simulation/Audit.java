@@ -5,10 +5,10 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Event;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
+import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.testkit.internal.operations.Change;
 import java.time.Duration;
 import java.time.Instant;
@@ -133,7 +133,7 @@ final class Audit {
     }
 
     /** Returns the past of a replica after it has applied an entry. */
-    synchronized Past onApplied(Life life, Past before, Input input, long index) {
+    synchronized Past onApplied(Life life, Past before, ShardRequest input, long index) {
         Past after;
         if (input instanceof Letter letter) {
             Past.Received received = Past.Received.of(letter);
@@ -163,8 +163,8 @@ final class Audit {
     }
 
     /** All timers and messages have the same class, so any pause of commands covers them. */
-    synchronized void onAppliedWhilePaused(Batch batch, List<Progress.Suspicion> pauses) {
-        hasPausedAutomatically |= pauses.stream().anyMatch(Progress.Suspicion::isAutomaticPause);
+    synchronized void onAppliedWhilePaused(Batch batch, List<ShardCountersAndCursors.Suspicion> pauses) {
+        hasPausedAutomatically |= pauses.stream().anyMatch(ShardCountersAndCursors.Suspicion::isAutomaticPause);
         batch.writes().stream()
                 .filter(write -> write.value() != null)
                 .flatMap(write -> runOf(write.key()))
@@ -197,7 +197,7 @@ final class Audit {
                 .sorted(Comparator.comparingLong(run -> run.id))
                 .toList();
         List<Mail> sent = batch.messages().stream()
-                .map(send -> Mail.of((Letter) Input.CODEC.decode(send.letter())))
+                .map(send -> Mail.of((Letter) ShardRequest.CODEC.decode(send.letter())))
                 .toList();
         List<Long> events = batch.events().stream()
                 .map(emit -> Account.BOOKED.codec().decode(emit.event()))

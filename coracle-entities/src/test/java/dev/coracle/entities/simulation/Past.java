@@ -2,7 +2,7 @@ package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -16,7 +16,7 @@ final class Past {
     /** @param code the reason of a refund, unless an operator has caused it; otherwise empty */
     record Received(Mail mail, String code) {
         static Received of(Letter letter) {
-            Problem reason = letter.reason();
+            RequestFailureReason reason = letter.reason();
             return new Received(
                     Mail.of(letter), reason == null || reason.text().contains("discarded") ? "" : reason.code());
         }

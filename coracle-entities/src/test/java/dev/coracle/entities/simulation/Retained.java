@@ -2,7 +2,7 @@ package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -16,7 +16,9 @@ import java.util.Set;
 /** Measures the collections that a replica keeps on the heap, without its rows, the application's types and its host's services. */
 final class Retained {
     private static final Set<String> IGNORED_PACKAGES = Set.of(
-            EntitySchema.class.getPackageName(), HostServices.class.getPackageName(), Retained.class.getPackageName());
+            EntitySchema.class.getPackageName(),
+            ServiceAndTaskHandlerRegistry.class.getPackageName(),
+            Retained.class.getPackageName());
 
     private final Set<Object> found = Collections.newSetFromMap(new IdentityHashMap<>());
 

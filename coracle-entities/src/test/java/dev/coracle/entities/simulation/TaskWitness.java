@@ -3,9 +3,9 @@ package dev.coracle.entities.simulation;
 import dev.coracle.effects.DecidingStateMachine.Environment;
 import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.EntityAdmin;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.leader.SubmittedAttempt;
 import dev.coracle.entities.internal.rows.RowSource;
@@ -151,7 +151,7 @@ final class TaskWitness implements Environment {
     }
 
     /** Checks that a due task waits only if the host has no free slot, or if another queue may be ahead of its own. */
-    void afterTurn(Optional<Input> batch) {
+    void afterTurn(Optional<ShardRequest> batch) {
         Set<Queue> before = waiting;
         waiting = term == turn.term() ? findWaiting(batch.isEmpty()) : Set.of();
         for (Queue queue : waiting) {

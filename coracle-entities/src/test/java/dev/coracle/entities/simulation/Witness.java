@@ -4,15 +4,15 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.World;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.internal.base.BugException;
@@ -56,7 +56,7 @@ final class Witness implements InvocationHandler {
     private boolean isDamaged;
 
     /** The pauses of commands that the shard had before its latest entry. */
-    private List<Progress.Suspicion> pauses = List.of();
+    private List<ShardCountersAndCursors.Suspicion> pauses = List.of();
 
     Witness(ShardStateMachine shard, Audit audit, Function<Life, Rules> deployed, TaskProvider provider) {
         this.provider = provider;
@@ -87,7 +87,7 @@ final class Witness implements InvocationHandler {
         boolean loads = name.equals("restore") || name.equals("open");
         if (name.equals("decide")) {
             synchronized (provider) {
-                return decide((DecidingStateMachine.Turn<Input, Answer>) arguments[0]);
+                return decide((DecidingStateMachine.Turn<ShardRequest, ShardResponse>) arguments[0]);
             }
         } else if (name.equals("setEnvironment")) {
             tasks = new TaskWitness(shard, (DecidingStateMachine.Environment) arguments[0], audit, provider);
@@ -136,7 +136,7 @@ final class Witness implements InvocationHandler {
             case "restore", "open" -> past = audit.onLoaded(life, index(), digest());
             case "snapshot", "checkpoint" -> audit.onRows(life, past, index(), digest());
             case "apply" -> {
-                past = audit.onApplied(life, past, (Input) arguments[0], index());
+                past = audit.onApplied(life, past, (ShardRequest) arguments[0], index());
                 if (!pauses.isEmpty() && arguments[0] instanceof Batch batch) {
                     audit.onAppliedWhilePaused(batch, pauses);
                 }
@@ -156,7 +156,7 @@ final class Witness implements InvocationHandler {
                 }
             }
             case "queryAsync" -> {
-                if (arguments[0] instanceof Input.Find find && find.key().equals(SEARCH)) {
+                if (arguments[0] instanceof ShardRequest.Find find && find.key().equals(SEARCH)) {
                     life.leftovers = leftovers();
                 }
             }
@@ -165,7 +165,7 @@ final class Witness implements InvocationHandler {
     }
 
     /** Faults alone would rarely outdate a batch, so some are replaced by one that is. */
-    private Optional<Input> decide(DecidingStateMachine.Turn<Input, Answer> turn) {
+    private Optional<ShardRequest> decide(DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn) {
         if (life != null) {
             audit.onTurn(life, index());
             life.hasPause = !shard.state().head().progress().suspicions().isEmpty();
@@ -178,7 +178,7 @@ final class Witness implements InvocationHandler {
             long messages = rules.messages().get();
             boolean maySend = turn.roomBytes() > 0;
             tasks.beforeTurn(turn, life, past);
-            Optional<Input> next = shard.decide(turn);
+            Optional<ShardRequest> next = shard.decide(turn);
             tasks.afterTurn(next);
             audit.require(
                     next.isPresent() || !maySend || rules.messages().get() == messages,

@@ -8,14 +8,14 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.services.DetachedEnvironment;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -36,14 +36,14 @@ class TaskBacklogTest implements EntityShardRouter.Shard {
 
     private final Queue<LocalCall> calls = new ArrayDeque<>();
     private final Queue<Runnable> attempts = new ArrayDeque<>();
-    private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+    private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
     private final InMemoryShard shard = new InMemoryShard(TYPE, "bookings/0", this::counted);
     private int accesses;
 
     @Test
     void eachBatchCompletesManyTasks() {
-        HostServices services = new HostServices();
-        shard.setEnvironment(new DetachedEnvironment(services, () -> Instant.EPOCH, attempts::add, Instant.EPOCH));
+        ServiceAndTaskHandlerRegistry services = new ServiceAndTaskHandlerRegistry();
+        shard.setEnvironment(new UnitTestShardEnvironment(services, () -> Instant.EPOCH, attempts::add, Instant.EPOCH));
         Entities<Booking> bookings = new EntityClient<>(EntitySchema.of(TYPE), EntityShardRouter.toOne(this), null);
         for (int i = 0; i < TASKS; i++) {
             bookings.of("k" + i).call(new Booking.Pay(1)).join();
@@ -81,7 +81,7 @@ class TaskBacklogTest implements EntityShardRouter.Shard {
 
     @Override
     public <T> CompletableFuture<T> call(
-            Input request, DecidingStateMachine.Mode mode, Duration timeout, Function<Answer, T> reader) {
+            ShardRequest request, DecidingStateMachine.Mode mode, Duration timeout, Function<ShardResponse, T> reader) {
         LocalCall call = new LocalCall(request, mode);
         calls.add(call);
         while (!calls.isEmpty()) {

@@ -12,12 +12,12 @@ import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.internal.client.EntityAdminClient;
 import dev.coracle.entities.internal.client.EntityClient;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.local.TestShardBatchContext.LocalCall;
 import dev.coracle.entities.internal.schema.EntitySchema;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.tasks.Booking.Pay;
@@ -46,8 +46,8 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
     private final Entities<Booking> bookings =
             new EntityClient<>(EntitySchema.of(TYPE), EntityShardRouter.toOne(this), null);
     private final EntityAdmin admin = new EntityAdminClient(EntityShardRouter.toOne(this));
-    private final HostServices services = new HostServices();
-    private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+    private final ServiceAndTaskHandlerRegistry services = new ServiceAndTaskHandlerRegistry();
+    private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
     private final Queue<LocalCall> calls = new ArrayDeque<>();
     private final List<Runnable> attempts = new ArrayList<>();
     private Executor executor = attempts::add;
@@ -140,23 +140,23 @@ class TaskRacesTest implements EntityShardRouter.Shard, DecidingStateMachine.Env
         return admin.parked("", 10).join().values();
     }
 
-    private Optional<Input> decide() {
+    private Optional<ShardRequest> decide() {
         now = now.plusMillis(1);
         return shard.decide(ShardAccess.turn(calls, now, 9));
     }
 
     private void settle() {
-        for (Optional<Input> batch = decide(); batch.isPresent(); batch = decide()) {
+        for (Optional<ShardRequest> batch = decide(); batch.isPresent(); batch = decide()) {
             shard.apply(batch.get(), log);
         }
     }
 
     @Override
     public <T> CompletableFuture<T> call(
-            Input request, DecidingStateMachine.Mode mode, Duration timeout, Function<Answer, T> reader) {
+            ShardRequest request, DecidingStateMachine.Mode mode, Duration timeout, Function<ShardResponse, T> reader) {
         LocalCall call = new LocalCall(request, mode);
         calls.add(call);
-        Input batch = decide().orElseThrow();
+        ShardRequest batch = decide().orElseThrow();
         beforeCommit.run();
         shard.apply(batch, log);
         settle();

@@ -14,9 +14,9 @@ import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.ShardFence;
-import dev.coracle.entities.internal.format.TransferRequest;
+import dev.coracle.entities.internal.format.ShardRequest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -208,7 +208,8 @@ class ExportFileTest {
         ShardFence fence = new ShardFence(
                 new ShardFence.Freeze(1, List.of("b"), true),
                 new ShardFence.Import(2, ShardFence.Phase.LOADED, 3, 4, 1));
-        assertThat(HexFormat.of().formatHex(Input.CODEC.encode(new TransferRequest.SetFence(ShardFence.NONE, fence))))
+        assertThat(HexFormat.of()
+                        .formatHex(ShardRequest.CODEC.encode(new ExportImportRequest.SetFence(ShardFence.NONE, fence))))
                 .isEqualTo("0953657446656e63650301030402020262020604074c4f41444544060802");
     }
 

@@ -8,8 +8,8 @@ import dev.coracle.RaftHostBuilder;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityTransfer;
 import dev.coracle.entities.EntityType;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.testkit.HostFaults;
@@ -31,7 +31,7 @@ final class TransferCluster implements AutoCloseable {
         hosts = new SimulatedHosts(seed, hostCount, settings);
         for (EntityType<?> type : types) {
             var group = ShardGroupTypeFactory.of(type.replicas(hostCount), name -> new InMemoryShard(type, name));
-            hosts.shards(type.name(), group, shards, Input.CODEC, Answer.CODEC);
+            hosts.shards(type.name(), group, shards, ShardRequest.CODEC, ShardResponse.CODEC);
         }
         IntStream.range(0, hostCount).forEach(hosts::start);
         assertThat(hosts.runUntil(

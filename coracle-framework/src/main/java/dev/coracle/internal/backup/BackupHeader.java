@@ -1,6 +1,6 @@
 package dev.coracle.internal.backup;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -104,7 +104,7 @@ public record BackupHeader(
                 snapshot,
                 in.int64("dataBytes"),
                 in.int64("last"),
-                ClusterKindMatcher.NONE);
+                ApplicationKindCompatibility.NONE);
         in.end("head");
         ByteReader.require(head.dataBytes >= 0, "dataBytes", head.dataBytes + " must not be less than 0");
         ByteReader.require(

@@ -58,7 +58,7 @@ final class BackupPartTracker implements AutoCloseable {
         Part of(Part part, ByteReader reply) throws MalformedException;
     }
 
-    private final BackupHostGateway hosts;
+    private final BackupSourceClient hosts;
     private final long number;
     private final Map<String, Part> parts = new LinkedHashMap<>();
     private final Set<Long> used = new LinkedHashSet<>();
@@ -71,7 +71,7 @@ final class BackupPartTracker implements AutoCloseable {
      */
     private final Map<Source, IOException> unexplained = new LinkedHashMap<>();
 
-    BackupPartTracker(BackupHostGateway hosts, long number) {
+    BackupPartTracker(BackupSourceClient hosts, long number) {
         this.hosts = hosts;
         this.number = number;
     }

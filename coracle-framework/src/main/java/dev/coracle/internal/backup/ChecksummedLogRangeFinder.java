@@ -1,8 +1,8 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -36,7 +36,7 @@ public final class ChecksummedLogRangeFinder {
         return entry;
     }
 
-    public VerifiedLogRangeStore.Range range() {
-        return new VerifiedLogRangeStore.Range(0, last);
+    public ChecksumVerificationProgressFile.Range range() {
+        return new ChecksumVerificationProgressFile.Range(0, last);
     }
 }

@@ -57,7 +57,7 @@ public final class ConsistentBackup {
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
-    private final BackupHostGateway hosts;
+    private final BackupSourceClient hosts;
     private final GroupCatalogueState first;
     private final BackupGroupFilter selection;
     private final BackupPartTracker parts;
@@ -72,7 +72,7 @@ public final class ConsistentBackup {
      * @param number an ID that distinguishes this backup from other backups of the same hosts
      */
     public ConsistentBackup(
-            BackupHostGateway hosts, GroupCatalogueState catalogue, BackupGroupFilter selection, long number) {
+            BackupSourceClient hosts, GroupCatalogueState catalogue, BackupGroupFilter selection, long number) {
         this.hosts = hosts;
         this.first = catalogue;
         this.catalogue = catalogue;

@@ -2,7 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.effects.leader.MessageRecipientSynchronizer;
+import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
@@ -35,7 +35,7 @@ public record ConsistentBackupSource(
         LeaderRequestRouter route,
         RaftNodeHolder node,
         Log log,
-        MessageRecipientSynchronizer addresses,
+        MessageRecipientIdRecorder addresses,
         Supplier<CompatibilityVersion> required,
         Runnable releaseFiles) {
     /**

@@ -2,7 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.codec.EtcdCodec;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.state.SkippedEntryFlag;
 import dev.coracle.node.StorageException;
@@ -99,7 +99,7 @@ public final class GroupBackupFormat {
                             new SnapshotMetadata(0, 0, ConfState.EMPTY),
                             0,
                             0,
-                            ClusterKindMatcher.NONE),
+                            ApplicationKindCompatibility.NONE),
                     InputStream.nullInputStream(),
                     sink -> {},
                     out);

@@ -4,7 +4,7 @@ import dev.coracle.StartException;
 import dev.coracle.StoreRevisions;
 import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
@@ -215,9 +215,9 @@ public final class HostBackupRestorer {
         long clusterId = ClusterIds.restored(world.random().nextLong());
         directory.setAwaitsVote(false);
         directory.setFounder(false);
-        directory.setClusterFile(
-                RestoredLogSummary.clusterFile(origin, clusterId, origin.clusterName(), id, ClusterKindMatcher.HOST)
-                        .withFloor(required));
+        directory.setClusterFile(RestoredLogSummary.clusterFile(
+                        origin, clusterId, origin.clusterName(), id, ApplicationKindCompatibility.HOST)
+                .withFloor(required));
     }
 
     private void requireGroups() throws StartException {
@@ -234,7 +234,7 @@ public final class HostBackupRestorer {
                             + GroupCatalogueState.MAX_REPLICAS
                             + ". Use `cluster restore --without-groups`, let enough hosts join, and restore into the running cluster");
         }
-        RestoredStoreRevisionLimiter.requireStore(revisions, declarations.values());
+        PostRestoreRevisionEntryBuilder.requireStore(revisions, declarations.values());
         for (GroupDeclaration declared : declarations.values()) {
             List<String> missing = new ArrayList<>(declared.groupNames());
             missing.removeAll(streams.keySet());
@@ -263,7 +263,7 @@ public final class HostBackupRestorer {
             SnapshotStore snapshots = CheckpointSnapshotStore.forStreams(
                     new CheckpointDirectories(world.disk(), files.snapshotFiles(key)));
             makeRoom(log, 0);
-            RestoredStoreRevisionLimiter small = RestoredStoreRevisionLimiter.ifWanted(revisions, traits);
+            PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits);
             ChecksummedLogRangeFinder agreed = new ChecksummedLogRangeFinder();
             GroupBackupFormat.EntrySink entries = entry -> commit(log, agreed.take(entry));
             RestoredGroupBootstrap group =

@@ -1,15 +1,15 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.StartException;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.directory.ConfigurationReplayer;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.MemberTable;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
@@ -65,9 +65,10 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
             throws IOException, StartException, StorageException {
         RestoredLogSummary restored = RestoredLogSummary.fill(reader, id, this::alone, snapshots, log);
         String kind = reader.head().kind();
-        if (!ClusterKindMatcher.match(traits.kind(), kind)) {
-            throw HostBackupRestorer.refused("\"" + group + "\": the backup is of " + ClusterKindMatcher.describe(kind)
-                    + ", but the type \"" + traits.type() + "\" runs " + ClusterKindMatcher.describe(traits.kind()));
+        if (!ApplicationKindCompatibility.match(traits.kind(), kind)) {
+            throw HostBackupRestorer.refused("\"" + group + "\": the backup is of "
+                    + ApplicationKindCompatibility.describe(kind) + ", but the type \"" + traits.type() + "\" runs "
+                    + ApplicationKindCompatibility.describe(traits.kind()));
         }
         if (restored.required().onDisk() && !traits.onDisk()) {
             throw HostBackupRestorer.refused(
@@ -121,7 +122,7 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
     public static List<Entry> ofRecovery(long id, long term, LogStore log) throws StorageException {
         LogStore.Recovered found = log.recover(0);
         ConfigurationReplayer members = new ConfigurationReplayer(
-                found.snapshot(), ConfState.EMPTY, NativeLogFormat.INSTANCE.changes(), warning -> {});
+                found.snapshot(), ConfState.EMPTY, CoracleLogFormat.INSTANCE.changes(), warning -> {});
         for (long next = found.snapshot().index() + 1; next <= found.lastIndex(); ) {
             List<Entry> read = log.read(0, next, found.lastIndex() + 1, READ_BYTES);
             Check.that(!read.isEmpty(), "entry %d is missing", next);
@@ -148,6 +149,6 @@ public record RestoredGroupBootstrap(long id, GroupBackupFormat.EntrySink log) {
                 term,
                 index,
                 EntryType.CONF_CHANGE_V2,
-                NativeLogFormat.INSTANCE.changes().encode(change));
+                CoracleLogFormat.INSTANCE.changes().encode(change));
     }
 }

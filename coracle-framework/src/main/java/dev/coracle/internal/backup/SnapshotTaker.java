@@ -6,7 +6,7 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -117,7 +117,7 @@ public final class SnapshotTaker {
         if (member.id() == local.node().id()) {
             return CompletableFuture.completedFuture(presumedLeader);
         }
-        return RpcCalls.members(
+        return RpcClientUtils.members(
                         local.caller(),
                         local.identity().clusterId(),
                         member.address(),
@@ -127,7 +127,8 @@ public final class SnapshotTaker {
                         // Older versions and raftify nodes refuse to list the members. A refusal still shows that the
                         // presumed leader is running.
                         : presumedLeader
-                                && RpcCalls.leaderFailure(error, member.id()).certainty()
+                                && RpcClientUtils.leaderFailure(error, member.id())
+                                                .certainty()
                                         == Failure.Certainty.NOT_DONE);
     }
 

@@ -1,6 +1,6 @@
 package dev.coracle.internal.catalogue;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The properties of a group that are fixed when it is created.
  *
  * @param type the name of the group's type
- * @param kind the kind of application that the group runs; see {@link ClusterKindMatcher}
+ * @param kind the kind of application that the group runs; see {@link ApplicationKindCompatibility}
  * @param onDisk whether the group's state machine is disk-based
  */
 public record ImmutableGroupProperties(String type, String kind, boolean onDisk) {
@@ -26,9 +26,9 @@ public record ImmutableGroupProperties(String type, String kind, boolean onDisk)
         if (!type.equals(declared.type)) {
             return "has the type \"" + type + "\", and is declared with \"" + declared.type + "\"";
         }
-        if (!ClusterKindMatcher.match(kind, declared.kind)) {
-            return "is " + ClusterKindMatcher.describe(kind) + ", and is declared as "
-                    + ClusterKindMatcher.describe(declared.kind);
+        if (!ApplicationKindCompatibility.match(kind, declared.kind)) {
+            return "is " + ApplicationKindCompatibility.describe(kind) + ", and is declared as "
+                    + ApplicationKindCompatibility.describe(declared.kind);
         }
         return onDisk == declared.onDisk
                 ? null

@@ -74,7 +74,7 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
             Consumer<StorageException> stop,
             World.Worker worker,
             long electionNanos,
-            PeerStorageTypeProvider others,
+            PeerDiskStateMachineLookup others,
             MemberLogger log) {}
 
     public DiskStateMachineManager(
@@ -242,8 +242,8 @@ public final class DiskStateMachineManager implements StateMachineSnapshotter {
                         + " DiskStateMachine does not implement snapshot. Start the other members");
             }
         }
-        PendingSnapshotCheckpoint checkpoint =
-                new PendingSnapshotCheckpoint(checkpoints, index, working, member.stop(), this::onPublished);
+        DiskSnapshotInProgress checkpoint =
+                new DiskSnapshotInProgress(checkpoints, index, working, member.stop(), this::onPublished);
         checkpoint.take(machine);
         return checkpoint;
     }

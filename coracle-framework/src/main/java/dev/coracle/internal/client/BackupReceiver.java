@@ -11,7 +11,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,7 +58,7 @@ public final class BackupReceiver {
         Optional<Session> session = await(calls.run(
                 MemberAdminClient.SNAPSHOT_TIMEOUT,
                 () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_BACKUP, request)
-                        .thenApply(RpcCalls.decoding(
+                        .thenApply(RpcClientUtils.decoding(
                                 host.address(),
                                 reply -> reply.length == 0
                                         ? Optional.empty()
@@ -81,7 +81,7 @@ public final class BackupReceiver {
     private static CompletableFuture<Session> begin(MemberAdminClient calls, MembersReply member) {
         byte[] request = request(null, BackupSender.BEGIN, MemberAdminClient.SNAPSHOT_TIMEOUT);
         return calls.callWhileAlive(member.clusterId(), member.address(), CallKind.BACKUP, request)
-                .thenApply(RpcCalls.decoding(member.address(), reply -> session(member, null, reply)));
+                .thenApply(RpcClientUtils.decoding(member.address(), reply -> session(member, null, reply)));
     }
 
     private static Session session(MembersReply member, @Nullable String group, byte[] reply)

@@ -2,12 +2,12 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
 import dev.coracle.World;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
@@ -44,7 +44,7 @@ public final class ClientClusterBinding {
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
     private static final MemberList NO_MEMBERS = new MemberList(
-            RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, ClusterKindMatcher.NONE, 0, 0, false);
+            RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, ApplicationKindCompatibility.NONE, 0, 0, false);
 
     /** The member list that an address returned, together with the ID of the cluster that was called. */
     record MembersReply(long clusterId, String address, MemberList list) {
@@ -77,7 +77,7 @@ public final class ClientClusterBinding {
     private volatile long id;
     private volatile MemberList members = NO_MEMBERS;
     private volatile boolean wrapsResults;
-    private volatile String hintedKind = ClusterKindMatcher.NONE;
+    private volatile String hintedKind = ApplicationKindCompatibility.NONE;
     private String name;
     private long replyCount;
 
@@ -182,7 +182,7 @@ public final class ClientClusterBinding {
         if (!name.isEmpty() && !name.equals(found.name())) {
             return CompletableFuture.failedFuture(wrongName(address, found));
         }
-        return RpcCalls.members(caller, found.id(), address, CALL_TIMEOUT)
+        return RpcClientUtils.members(caller, found.id(), address, CALL_TIMEOUT)
                 .thenApplyAsync(
                         list -> {
                             MembersReply reply = new MembersReply(found.id(), address, list);
@@ -224,7 +224,7 @@ public final class ClientClusterBinding {
 
     private CompletableFuture<MembersReply> askBound(String address) {
         long calledId = id;
-        return RpcCalls.members(caller, calledId, address, CALL_TIMEOUT)
+        return RpcClientUtils.members(caller, calledId, address, CALL_TIMEOUT)
                 .thenApplyAsync(list -> requireOwn(new MembersReply(calledId, address, list)), worker::execute);
     }
 
@@ -277,7 +277,7 @@ public final class ClientClusterBinding {
                 candidates,
                 StaggeredFailoverCaller.STEP_NANOS,
                 address -> ClusterProbe.at(caller, address, CALL_TIMEOUT)
-                        .thenCompose(found -> RpcCalls.members(caller, found.id(), address, CALL_TIMEOUT)
+                        .thenCompose(found -> RpcClientUtils.members(caller, found.id(), address, CALL_TIMEOUT)
                                 .thenComposeAsync(
                                         list -> {
                                             if (id == old && replyCount == repliesBefore && isSuccessor(found, list)) {

@@ -8,12 +8,12 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.route.HostedLeaderLocator;
+import dev.coracle.internal.route.GroupLeaderHostLocator;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Locates one hosted group for a client, using the result of the latest {@linkplain GroupLocationResolver lookup}. Thread-safe.
  */
-final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocationResolver.Client {
+final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLocationResolver.Client {
     /**
      * The group's catalogue row, which says where the group runs. {@code rootId} is the cluster ID of the hosts that
      * reported the row.
@@ -132,7 +132,7 @@ final class ClientGroupLocator extends HostedLeaderLocator implements GroupLocat
 
     @Override
     protected String explain(Throwable error, MonitoredPeer peer) {
-        return RpcCalls.isOtherCluster(error) ? expected.noReplicaAt(peer.address) : RpcCalls.text(error);
+        return RpcClientUtils.isOtherCluster(error) ? expected.noReplicaAt(peer.address) : RpcClientUtils.text(error);
     }
 
     @Override

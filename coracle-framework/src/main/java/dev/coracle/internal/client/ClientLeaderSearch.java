@@ -2,7 +2,7 @@ package dev.coracle.internal.client;
 
 import dev.coracle.World;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
@@ -49,14 +49,14 @@ final class ClientLeaderSearch {
         private final transient List<Throwable> failures;
 
         NoReplyException(Failure.Kind kind, Throwable mostTelling, List<Throwable> failures) {
-            super(RpcCalls.text(mostTelling), RpcCalls.cause(mostTelling));
+            super(RpcClientUtils.text(mostTelling), RpcClientUtils.cause(mostTelling));
             this.kind = kind;
             this.failures = failures;
         }
 
         /** Returns whether the call to at least one address failed with the given kind of error. */
         boolean includes(CallException.Kind callKind) {
-            return failures.stream().anyMatch(failure -> RpcCalls.is(callKind, failure));
+            return failures.stream().anyMatch(failure -> RpcClientUtils.is(callKind, failure));
         }
 
         /**
@@ -116,7 +116,7 @@ final class ClientLeaderSearch {
     /** Returns the addresses at which a different cluster has responded. */
     List<String> otherClusters() {
         return failures.entrySet().stream()
-                .filter(failure -> RpcCalls.isOtherCluster(failure.getValue()))
+                .filter(failure -> RpcClientUtils.isOtherCluster(failure.getValue()))
                 .map(Map.Entry::getKey)
                 .toList();
     }
@@ -182,8 +182,9 @@ final class ClientLeaderSearch {
             } else {
                 // If both errors say that a different cluster responded, report the one from followRestored. That error
                 // may also explain why the client did not switch to the other cluster.
-                Throwable reason =
-                        RpcCalls.isOtherCluster(error) && RpcCalls.isOtherCluster(mostTelling) ? error : mostTelling;
+                Throwable reason = RpcClientUtils.isOtherCluster(error) && RpcClientUtils.isOtherCluster(mostTelling)
+                        ? error
+                        : mostTelling;
                 result.completeExceptionally(
                         new NoReplyException(failureKind(), reason, List.copyOf(failures.values())));
             }
@@ -198,7 +199,7 @@ final class ClientLeaderSearch {
             return Failure.Kind.OVERLOADED;
         }
         boolean misconfigured = failures.values().stream().allMatch(this::isMisconfigured);
-        boolean unlinked = failures.values().stream().anyMatch(RpcCalls::isLinkageFailure);
+        boolean unlinked = failures.values().stream().anyMatch(RpcClientUtils::isLinkageFailure);
         return misconfigured || unlinked ? Failure.Kind.REFUSED_CONFIG : Failure.Kind.NO_LEADER;
     }
 
@@ -208,12 +209,12 @@ final class ClientLeaderSearch {
      * address was reused.
      */
     private boolean isMisconfigured(Throwable error) {
-        return RpcCalls.isOtherCluster(error)
+        return RpcClientUtils.isOtherCluster(error)
                 ? cluster.id() == 0
-                : RpcCalls.isUntrusted(error) || RpcCalls.is(CallException.Kind.REFUSED, error);
+                : RpcClientUtils.isUntrusted(error) || RpcClientUtils.is(CallException.Kind.REFUSED, error);
     }
 
     private static boolean isOverloaded(Throwable error) {
-        return RpcCalls.is(CallException.Kind.OVERLOADED, error);
+        return RpcClientUtils.is(CallException.Kind.OVERLOADED, error);
     }
 }

@@ -7,8 +7,8 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.request.RequestRetryQueue;
-import dev.coracle.internal.request.RequestSubmitterContext;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.route.LeaderLocator;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The shared core of a client that runs outside the cluster. It tracks which cluster the client belongs to, the
  * connections to that cluster's members, and the route to the leader. Thread-safe.
  */
-public final class ClientRequestContext implements RequestSubmitterContext {
+public final class ClientRequestContext implements RequestOrigin {
     /**
      * The timeout of the first attempt of an idempotent request. If the member is unresponsive for this long, the
      * request is retried.

@@ -11,7 +11,7 @@ import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
 import dev.coracle.internal.route.TargetMember;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
@@ -124,7 +124,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
         var unused = search.whenComplete((reply, error) -> {
             searches.removeIf(CompletableFuture::isDone);
             if (error instanceof ClientLeaderSearch.NoReplyException failure) {
-                noLeaderReason = RpcCalls.text(failure);
+                noLeaderReason = RpcClientUtils.text(failure);
                 if (failure.kind() != Failure.Kind.NO_LEADER) {
                     parked.stopAll(ReplyCallbacks.failure(failure.kind(), noLeaderReason));
                 }

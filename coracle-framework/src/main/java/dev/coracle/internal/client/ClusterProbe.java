@@ -1,14 +1,14 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
@@ -25,7 +25,7 @@ final class ClusterProbe {
      * Requests the ID and name of the cluster at an address. The name may be empty if the member runs an older version.
      */
     static CompletableFuture<ClusterIdentity> at(Caller caller, String address, Duration timeout) {
-        return RpcCalls.members(caller, 0, address, timeout)
+        return RpcClientUtils.members(caller, 0, address, timeout)
                 .thenCompose(list -> list.isFromOlderMember()
                         ? olderId(caller, address, timeout)
                                 .thenCompose(id -> olderName(caller, id, address, list, timeout)
@@ -39,12 +39,12 @@ final class ClusterProbe {
      * that it requires.
      */
     private static CompletableFuture<Long> olderId(Caller caller, String address, Duration timeout) {
-        return RpcCalls.members(caller, GUESSED_ID, address, timeout).handle((list, error) -> {
+        return RpcClientUtils.members(caller, GUESSED_ID, address, timeout).handle((list, error) -> {
             if (error == null) {
                 return GUESSED_ID;
             }
-            return RefusalPhrase.clusterIdIn(RpcCalls.text(error))
-                    .orElseThrow(() -> new CompletionException(RpcCalls.cause(error)));
+            return WireErrorMessagePhrase.clusterIdIn(RpcClientUtils.text(error))
+                    .orElseThrow(() -> new CompletionException(RpcClientUtils.cause(error)));
         });
     }
 
@@ -61,10 +61,10 @@ final class ClusterProbe {
         // Give the member only a fifth of the timeout to reach its leader, which may be down. A long wait would delay
         // even clients that do not need the cluster's name.
         byte[] request = LeaderTaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
-        return RpcCalls.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
-                .thenApply(RpcCalls.decoding(address, reply -> {
+        return RpcClientUtils.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
+                .thenApply(RpcClientUtils.decoding(address, reply -> {
                     Failure refusal = LeaderTaskCodec.readFailure(new ByteReader(reply));
-                    return refusal == null ? "" : RefusalPhrase.clusterNameIn(refusal.text());
+                    return refusal == null ? "" : WireErrorMessagePhrase.clusterNameIn(refusal.text());
                 }))
                 .exceptionally(error -> "");
     }

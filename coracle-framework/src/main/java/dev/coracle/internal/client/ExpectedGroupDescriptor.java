@@ -1,6 +1,6 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.rpc.GroupLocations;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +21,9 @@ record ExpectedGroupDescriptor(String name, String type, String kind, String set
             return "has the type \"" + traits.type() + "\", but this client asks for \"" + type
                     + "\". Use the hosts' GroupType";
         }
-        if (!ClusterKindMatcher.match(traits.kind(), kind)) {
-            return "runs " + ClusterKindMatcher.describe(traits.kind()) + ", but this client expects "
-                    + ClusterKindMatcher.describe(kind) + ". Use the hosts' GroupType";
+        if (!ApplicationKindCompatibility.match(traits.kind(), kind)) {
+            return "runs " + ApplicationKindCompatibility.describe(traits.kind()) + ", but this client expects "
+                    + ApplicationKindCompatibility.describe(kind) + ". Use the hosts' GroupType";
         }
         return shards == 0 || shards == location.shards()
                 ? null

@@ -9,7 +9,7 @@ import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import java.io.IOException;
@@ -131,7 +131,7 @@ final class GroupLocationResolver {
                             nextLookupNanos = clock.nanoTime() + INTERVAL_NANOS;
                             worker.schedule(this::lookUpIfDue, INTERVAL_NANOS);
                             if (error != null) {
-                                Failure failure = failureOf(RpcCalls.cause(error));
+                                Failure failure = failureOf(RpcClientUtils.cause(error));
                                 lookups.forEach(lookup -> lookup.failed(failure));
                             }
                         },
@@ -157,8 +157,8 @@ final class GroupLocationResolver {
         suspects.remove(address);
         suspects.add(address);
         byte[] request = GroupLocations.request(names);
-        return RpcCalls.send(caller, host.clusterId(), address, CallKind.LOCATE, request, CALL_TIMEOUT)
-                .thenApply(RpcCalls.decoding(address, GroupLocations::decode))
+        return RpcClientUtils.send(caller, host.clusterId(), address, CallKind.LOCATE, request, CALL_TIMEOUT)
+                .thenApply(RpcClientUtils.decoding(address, GroupLocations::decode))
                 .thenAcceptAsync(reply -> onReply(host, reply, names, lookups), worker::execute);
     }
 
@@ -214,13 +214,13 @@ final class GroupLocationResolver {
     }
 
     private static Failure failureOf(Throwable error) {
-        String text = RpcCalls.text(error);
+        String text = RpcClientUtils.text(error);
         if (error instanceof ClientLeaderSearch.NoReplyException search) {
             return ReplyCallbacks.failure(search.kind(), text);
         }
         // If the server does not know the LOCATE call, it is not a host but a standalone member of an older release.
         // Such a member accepts connections from any client, so the mistake cannot be detected earlier.
-        return RpcCalls.isUnknownKind(CallKind.LOCATE, text)
+        return RpcClientUtils.isUnknownKind(CallKind.LOCATE, text)
                 ? ReplyCallbacks.refused(
                         "a single member listens there, not a RaftHost. Use a RaftClient (" + text + ")")
                 : ReplyCallbacks.failure(Failure.Kind.NO_LEADER, text);

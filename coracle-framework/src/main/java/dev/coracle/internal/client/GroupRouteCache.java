@@ -4,7 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
 import dev.coracle.World;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -13,11 +13,11 @@ import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.CodecTaskQueue;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.PendingRequestTracker;
+import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.request.RequestRetryQueue;
-import dev.coracle.internal.request.RequestSubmitterContext;
-import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestSenderContext;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -87,7 +87,7 @@ public final class GroupRouteCache {
     }
 
     private record Origin(LeaderRequestRouter route, ClientGroupLocator locator, CallbackDispatcher callbacks)
-            implements RequestSubmitterContext {
+            implements RequestOrigin {
         @Override
         public <T extends @Nullable Object> RequestPromise<T> newPromise() {
             return callbacks.newPromise();
@@ -115,7 +115,7 @@ public final class GroupRouteCache {
     }
 
     private final ClientRequestContext root;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final Duration timeout;
     private final @Nullable RequestObserver observer;
     private final ByteBudget bytes;
@@ -144,7 +144,7 @@ public final class GroupRouteCache {
         this.observer = observer;
         this.root = root;
         this.timeout = timeout;
-        timer = new RequestTimer(worker);
+        timer = new RetryAndDeadlineScheduler(worker);
         bytes = new ByteBudget(maxPendingBytes);
     }
 
@@ -159,7 +159,7 @@ public final class GroupRouteCache {
      */
     PendingRequestTracker forOperator(GroupMetadata row) {
         ExpectedGroupDescriptor any =
-                new ExpectedGroupDescriptor(row.name(), row.traits().type(), ClusterKindMatcher.NONE, "", 0);
+                new ExpectedGroupDescriptor(row.name(), row.traits().type(), ApplicationKindCompatibility.NONE, "", 0);
         synchronized (groups) {
             return current(any, 0, RequestTraceFactory.NONE, known -> known.precedes(row)).requests;
         }

@@ -2,7 +2,7 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Member;
 import dev.coracle.internal.backup.BackupGroupFilter;
-import dev.coracle.internal.backup.BackupHostGateway;
+import dev.coracle.internal.backup.BackupSourceClient;
 import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.backup.GroupCatalogueResponse;
@@ -14,7 +14,7 @@ import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
 import java.io.IOException;
@@ -82,7 +82,7 @@ public final class HostBackupDownloader {
         addresses.put(idOf(found), found.address());
         found.list().members().forEach(host -> addresses.putIfAbsent(host.id(), host.address()));
         if (unconfirmed || !found.knowsLeader()) {
-            GroupCatalogueResponses known = GroupCatalogueResponses.ask(calls, found, addresses);
+            GroupCataloguePollResult known = GroupCataloguePollResult.ask(calls, found, addresses);
             GroupCatalogueState latest = known.latest();
             if (latest != null && (unconfirmed || !known.majorityRuns())) {
                 return acceptUnconfirmed(latest);
@@ -93,7 +93,7 @@ public final class HostBackupDownloader {
         } catch (IOException e) {
             // Fall back to the hosts' local catalogues. The hosts may have just lost their leader, or be partitioned
             // from each other.
-            GroupCatalogueResponses known = GroupCatalogueResponses.ask(calls, found, addresses);
+            GroupCataloguePollResult known = GroupCataloguePollResult.ask(calls, found, addresses);
             GroupCatalogueState latest = known.latest();
             if (latest == null || (known.majorityRuns() && found.knowsLeader())) {
                 throw e;
@@ -122,7 +122,7 @@ public final class HostBackupDownloader {
                 calls.run(
                         timeout,
                         () -> calls.callHost(found.clusterId(), found.address(), CallKind.CATALOGUE, request)
-                                .thenApply(RpcCalls.decoding(found.address(), GroupCatalogueResponse::decode))));
+                                .thenApply(RpcClientUtils.decoding(found.address(), GroupCatalogueResponse::decode))));
     }
 
     /**
@@ -178,7 +178,7 @@ public final class HostBackupDownloader {
         }
     }
 
-    private final class Remote implements BackupHostGateway {
+    private final class Remote implements BackupSourceClient {
         /**
          * The result of the first contact with each host. It is cached, so that an unresponsive host costs only one
          * timeout.
@@ -226,7 +226,7 @@ public final class HostBackupDownloader {
                     MemberAdminClient.SNAPSHOT_TIMEOUT,
                     () -> calls.callWhileAlive(host.clusterId(), host.address(), CallKind.GROUP_CUT, request.encode())
                             .exceptionallyCompose(error -> {
-                                if (!RpcCalls.isUnknownKind(CallKind.GROUP_CUT, RpcCalls.text(error))) {
+                                if (!RpcClientUtils.isUnknownKind(CallKind.GROUP_CUT, RpcClientUtils.text(error))) {
                                     return CompletableFuture.failedFuture(error);
                                 }
                                 if (request.step() == ConsistentBackupRequest.Step.OPEN
@@ -315,7 +315,7 @@ public final class HostBackupDownloader {
         GroupLocations reply = SnapshotDownloadStream.await(calls.run(
                 calls.timeout(),
                 () -> calls.callHost(host.clusterId(), host.address(), CallKind.LOCATE, request)
-                        .thenApply(RpcCalls.decoding(host.address(), GroupLocations::decode))));
+                        .thenApply(RpcClientUtils.decoding(host.address(), GroupLocations::decode))));
         if (reply.found().stream().noneMatch(found -> found.row().id() == row.id())) {
             throw new IOException("it was deleted meanwhile");
         }

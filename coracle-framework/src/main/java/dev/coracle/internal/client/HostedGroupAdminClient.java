@@ -19,7 +19,7 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -87,10 +87,10 @@ public final class HostedGroupAdminClient {
                 group -> calls.snapshotOfReplica(group.row().clusterId(), group.on(host))
                         .exceptionally(error -> {
                             throw failure(
-                                    RpcCalls.isOtherCluster(error)
+                                    RpcClientUtils.isOtherCluster(error)
                                             ? "the replica of \"" + name + "\" on " + MemberIds.nameOf(host)
                                                     + " does not run"
-                                            : RpcCalls.text(error));
+                                            : RpcClientUtils.text(error));
                         }));
     }
 
@@ -107,10 +107,10 @@ public final class HostedGroupAdminClient {
                                 return null;
                             }
                             throw failure(
-                                    RpcCalls.isUnknownKind(CallKind.RESTART_REPLICA, RpcCalls.text(error))
+                                    RpcClientUtils.isUnknownKind(CallKind.RESTART_REPLICA, RpcClientUtils.text(error))
                                             ? MemberIds.nameOf(host)
                                                     + " runs an older version of Coracle: restart its process instead"
-                                            : RpcCalls.text(error));
+                                            : RpcClientUtils.text(error));
                         }));
     }
 
@@ -223,7 +223,7 @@ public final class HostedGroupAdminClient {
                 () -> calls.find()
                         .thenCompose(hosts -> calls.callHost(
                                         hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
-                                .thenApply(RpcCalls.decoding(hosts.address(), GroupLocations::decode))
+                                .thenApply(RpcClientUtils.decoding(hosts.address(), GroupLocations::decode))
                                 .handle((reply, error) -> {
                                     if (error != null) {
                                         throw new CompletionException(MemberAdminClient.asIoException(error));

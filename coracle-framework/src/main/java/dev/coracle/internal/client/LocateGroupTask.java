@@ -3,7 +3,7 @@ package dev.coracle.internal.client;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -12,7 +12,7 @@ import dev.coracle.raft.Check;
  * A task that succeeds as soon as a {@link ClientGroupLocator} has located its group. The task is never sent over the
  * network.
  */
-record LocateGroupTask() implements VoidLeaderTask {
+record LocateGroupTask() implements LeaderTaskWithoutResult {
     @Override
     public CallKind kind() {
         return CallKind.LOCATE;

@@ -11,7 +11,7 @@ import dev.coracle.World;
 import dev.coracle.internal.backup.LastBackupTracker;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
@@ -21,12 +21,12 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.request.RequestSubmitterContext;
+import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.MemberStatusRpc;
@@ -80,7 +80,7 @@ public final class MemberAdminClient {
     private final ClientClusterBinding cluster;
     private final Caller caller;
     private final World.Worker worker;
-    private final RequestSubmitterContext origin;
+    private final RequestOrigin origin;
     private final Duration timeout;
     private final AtomicLong numbers = new AtomicLong();
 
@@ -94,11 +94,7 @@ public final class MemberAdminClient {
     private volatile boolean closed;
 
     public MemberAdminClient(
-            ClientClusterBinding cluster,
-            Caller caller,
-            World.Worker worker,
-            RequestSubmitterContext origin,
-            Duration timeout) {
+            ClientClusterBinding cluster, Caller caller, World.Worker worker, RequestOrigin origin, Duration timeout) {
         this.cluster = cluster;
         this.caller = caller;
         this.worker = worker;
@@ -122,7 +118,7 @@ public final class MemberAdminClient {
         return run(
                 timeout,
                 () -> find().thenCompose(found -> reports(found)
-                        .thenCompose(reports -> found.list().kind().equals(ClusterKindMatcher.HOST)
+                        .thenCompose(reports -> found.list().kind().equals(ApplicationKindCompatibility.HOST)
                                 ? SafeStopEvaluator.ofHost(
                                         id,
                                         reports,
@@ -149,13 +145,13 @@ public final class MemberAdminClient {
     }
 
     private static Throwable roleFailure(Throwable error) {
-        return RpcCalls.is(CallException.Kind.REFUSED, error)
+        return RpcClientUtils.is(CallException.Kind.REFUSED, error)
                 ? new RaftException(
                         RaftException.Kind.REFUSED,
                         RaftException.Certainty.NOT_DONE,
                         null,
-                        "a member has refused to confirm the role coracle:administrator: " + RpcCalls.text(error),
-                        RpcCalls.cause(error))
+                        "a member has refused to confirm the role coracle:administrator: " + RpcClientUtils.text(error),
+                        RpcClientUtils.cause(error))
                 : error;
     }
 
@@ -181,7 +177,7 @@ public final class MemberAdminClient {
 
     CompletableFuture<HostStatus> askHost(long clusterId, String address) {
         return callHost(clusterId, address, CallKind.HOST_STATUS, new byte[0])
-                .thenApply(RpcCalls.decoding(address, HostStatusRpc::decode))
+                .thenApply(RpcClientUtils.decoding(address, HostStatusRpc::decode))
                 .thenApply(HostStatusRpc.Content::status)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
     }
@@ -197,15 +193,15 @@ public final class MemberAdminClient {
                 () -> find().thenCompose(found -> {
                     String address = found.knowsLeader() ? found.list().leaderAddress() : found.address();
                     return callHost(found.clusterId(), address, CallKind.BALANCE_LEADERS, request)
-                            .thenApply(RpcCalls.decoding(address, reply -> new ByteReader(reply).int32("moved")))
+                            .thenApply(RpcClientUtils.decoding(address, reply -> new ByteReader(reply).int32("moved")))
                             .exceptionallyCompose(error -> CompletableFuture.failedFuture(asIoException(error)));
                 }));
     }
 
     static IOException asIoException(Throwable error) {
-        return RpcCalls.cause(error) instanceof IOException io
+        return RpcClientUtils.cause(error) instanceof IOException io
                 ? io
-                : new IOException(RpcCalls.text(error), RpcCalls.cause(error));
+                : new IOException(RpcClientUtils.text(error), RpcClientUtils.cause(error));
     }
 
     public CompletableFuture<Verification> verify(PendingRequestTracker requests, Duration limit) {
@@ -261,7 +257,7 @@ public final class MemberAdminClient {
     private CompletableFuture<SnapshotReply> takeSnapshot(long clusterId, long id, String address) {
         byte[] request = ReceiverIdCheck.append(new ByteWriter().int64(SNAPSHOT_TIMEOUT.toNanos()), id);
         return callWhileAlive(clusterId, address, CallKind.SNAPSHOT, request)
-                .thenApply(RpcCalls.decoding(address, SnapshotReply::decode));
+                .thenApply(RpcClientUtils.decoding(address, SnapshotReply::decode));
     }
 
     /**
@@ -278,7 +274,7 @@ public final class MemberAdminClient {
                 return CompletableFuture.completedFuture(first);
             }
             byte[] request =
-                    RpcCalls.awaitAppliedRequest(id, commit, RetryingRequest.forwardedTimeout(timeout.toNanos()));
+                    RpcClientUtils.awaitAppliedRequest(id, commit, RetryingRequest.forwardedTimeout(timeout.toNanos()));
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
                     .thenCompose(applied -> takeSnapshot(clusterId, id, address))
                     // If the snapshot's index is still too low, the member had started that snapshot before this
@@ -343,7 +339,7 @@ public final class MemberAdminClient {
                                     + " snapshot. No other member is asked, because that may do the same to it. See that"
                                     + " member's log; if the snapshot was not the cause, try again";
                     LOG.warn("{}", text);
-                    throw new CompletionException(new IOException(text, RpcCalls.cause(error)));
+                    throw new CompletionException(new IOException(text, RpcClientUtils.cause(error)));
                 }))
                 .toArray(CompletableFuture[]::new));
     }
@@ -354,9 +350,9 @@ public final class MemberAdminClient {
     private CompletableFuture<byte[]> probeStateMachine(MembersReply member) {
         Duration limit = timeout.dividedBy(2);
         byte[] request =
-                RpcCalls.awaitAppliedRequest(RawNode.NONE, 0, RetryingRequest.forwardedTimeout(limit.toNanos()));
+                RpcClientUtils.awaitAppliedRequest(RawNode.NONE, 0, RetryingRequest.forwardedTimeout(limit.toNanos()));
         return call(member.clusterId(), member.address(), CallKind.AWAIT_APPLIED, request, limit)
-                .exceptionallyCompose(error -> RpcCalls.is(CallException.Kind.OVERLOADED, error)
+                .exceptionallyCompose(error -> RpcClientUtils.is(CallException.Kind.OVERLOADED, error)
                         ? CompletableFuture.completedFuture(new byte[0])
                         : CompletableFuture.failedFuture(error));
     }
@@ -433,7 +429,8 @@ public final class MemberAdminClient {
 
     /** Returns whether any call of a failed search failed with the given kind of error. */
     private static boolean failedWith(CallException.Kind kind, Throwable error) {
-        return RpcCalls.cause(error) instanceof ClientLeaderSearch.NoReplyException search && search.includes(kind);
+        return RpcClientUtils.cause(error) instanceof ClientLeaderSearch.NoReplyException search
+                && search.includes(kind);
     }
 
     private CompletableFuture<MembersReply> search() {
@@ -442,7 +439,7 @@ public final class MemberAdminClient {
     }
 
     CompletableFuture<byte[]> call(long clusterId, String address, CallKind kind, byte[] request, Duration limit) {
-        return RpcCalls.send(caller, clusterId, address, kind, request, limit);
+        return RpcClientUtils.send(caller, clusterId, address, kind, request, limit);
     }
 
     /**
@@ -452,11 +449,11 @@ public final class MemberAdminClient {
     CompletableFuture<byte[]> callHost(long clusterId, String address, CallKind kind, byte[] request) {
         return call(clusterId, address, kind, request, timeout)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(
-                        RpcCalls.isUnknownKind(kind, RpcCalls.text(error))
+                        RpcClientUtils.isUnknownKind(kind, RpcClientUtils.text(error))
                                 ? new IOException(
                                         address
                                                 + ": a single member listens there, not a RaftHost. Use a ClusterClient",
-                                        RpcCalls.cause(error))
+                                        RpcClientUtils.cause(error))
                                 : error));
     }
 
@@ -475,12 +472,12 @@ public final class MemberAdminClient {
                     if (result.isDone()) {
                         return;
                     }
-                    var unused = RpcCalls.members(caller, clusterId, address, timeout)
+                    var unused = RpcClientUtils.members(caller, clusterId, address, timeout)
                             .whenComplete((list, error) -> {
                                 if (error != null
-                                        && (RpcCalls.is(CallException.Kind.DEADLINE, error)
-                                                || RpcCalls.is(CallException.Kind.UNREACHABLE, error)
-                                                || RpcCalls.isOtherCluster(error))) {
+                                        && (RpcClientUtils.is(CallException.Kind.DEADLINE, error)
+                                                || RpcClientUtils.is(CallException.Kind.UNREACHABLE, error)
+                                                || RpcClientUtils.isOtherCluster(error))) {
                                     result.completeExceptionally(error);
                                 } else {
                                     watch(clusterId, address, result);
@@ -531,7 +528,7 @@ public final class MemberAdminClient {
                     .thenComposeAsync(Supplier::get, worker::execute)
                     .whenComplete((value, error) -> {
                         if (error != null) {
-                            fail(number, RpcCalls.cause(error));
+                            fail(number, RpcClientUtils.cause(error));
                         } else if (pending.remove(number) != null) {
                             promise.answer(value);
                         }

@@ -6,10 +6,10 @@ import dev.coracle.StoreRevisions;
 import dev.coracle.World;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupBackupFormat;
+import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredGroupBootstrap;
 import dev.coracle.internal.backup.RestoredLogSummary;
-import dev.coracle.internal.backup.RestoredStoreRevisionLimiter;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -108,7 +108,7 @@ public final class OnlineRestoreClient {
         }
         CompatibilityVersion required = CompatibilityVersion.NONE;
         try {
-            RestoredStoreRevisionLimiter.requireStore(revisions, plan.declarations());
+            PostRestoreRevisionEntryBuilder.requireStore(revisions, plan.declarations());
             terms.ask();
             Iterator<GroupRestorePlan> foundings = plan.foundings().iterator();
             Iterator<Boolean> each = wanted.iterator();
@@ -216,7 +216,7 @@ public final class OnlineRestoreClient {
                 begun.add(founding.seed().key());
             }
         });
-        RestoredStoreRevisionLimiter small = RestoredStoreRevisionLimiter.ifWanted(revisions, traits);
+        PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits);
         RestoredGroupBootstrap group =
                 new RestoredGroupBootstrap(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
         RestoredLogSummary restored =

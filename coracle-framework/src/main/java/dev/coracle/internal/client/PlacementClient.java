@@ -10,7 +10,7 @@ import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.effects.leader.OutboxAndTimerReportCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RecoverGroupResponse;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.status.PlacementStatusCodec;
 import dev.coracle.node.text.Phrase;
 import java.io.IOException;
@@ -80,7 +80,7 @@ public record PlacementClient(MemberAdminClient calls) {
         return call(kind, request, reply -> null);
     }
 
-    private <T> CompletableFuture<T> call(CallKind kind, ByteWriter request, RpcCalls.Decoder<T> decoder) {
+    private <T> CompletableFuture<T> call(CallKind kind, ByteWriter request, RpcClientUtils.Decoder<T> decoder) {
         return calls.run(
                 calls.timeout(),
                 () -> calls.find()
@@ -94,7 +94,7 @@ public record PlacementClient(MemberAdminClient calls) {
                                                 kind,
                                                 request.toByteArray(),
                                                 calls.timeout())
-                                        .thenApply(RpcCalls.decoding(host.address(), decoder)))));
+                                        .thenApply(RpcClientUtils.decoding(host.address(), decoder)))));
     }
 
     /**
@@ -103,7 +103,7 @@ public record PlacementClient(MemberAdminClient calls) {
      */
     static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(
-                RpcCalls.isUnknownKind(kind, RpcCalls.text(error))
+                RpcClientUtils.isUnknownKind(kind, RpcClientUtils.text(error))
                         ? new IOException(address + " " + Phrase.OLDER_HOST.words()
                                 + (kind == CallKind.GAPS
                                         ? ", which finds a gap only with its next message"

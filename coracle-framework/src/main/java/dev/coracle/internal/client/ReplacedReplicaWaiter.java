@@ -7,7 +7,7 @@ import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.transport.grpc.CallException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ final class ReplacedReplicaWaiter {
             found.addAll(SnapshotDownloadStream.await(calls.run(
                             calls.timeout(),
                             () -> calls.callHost(hosts.clusterId(), hosts.address(), CallKind.LOCATE, request)
-                                    .thenApply(RpcCalls.decoding(hosts.address(), GroupLocations::decode))))
+                                    .thenApply(RpcClientUtils.decoding(hosts.address(), GroupLocations::decode))))
                     .found());
         }
         return found;
@@ -96,7 +96,7 @@ final class ReplacedReplicaWaiter {
                     calls.timeout(),
                     () -> calls.call(hosts.clusterId(), host.address(), CallKind.RESTORE, request, calls.timeout())
                             .handle((reply, error) ->
-                                    error == null || RpcCalls.is(CallException.Kind.REFUSED, error))));
+                                    error == null || RpcClientUtils.is(CallException.Kind.REFUSED, error))));
         } catch (IOException silent) {
             return false;
         }

@@ -10,7 +10,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -85,10 +85,11 @@ final class RestoreTermChooser {
         return calls.run(
                 calls.timeout(),
                 () -> calls.call(hosts.clusterId(), host.address(), CallKind.RESTORE, request, calls.timeout())
-                        .thenApply(RpcCalls.decoding(host.address(), this::decode))
-                        .exceptionallyCompose(error -> RpcCalls.isUnknownKind(CallKind.RESTORE, RpcCalls.text(error))
-                                ? askOlder(host)
-                                : CompletableFuture.failedFuture(error)));
+                        .thenApply(RpcClientUtils.decoding(host.address(), this::decode))
+                        .exceptionallyCompose(
+                                error -> RpcClientUtils.isUnknownKind(CallKind.RESTORE, RpcClientUtils.text(error))
+                                        ? askOlder(host)
+                                        : CompletableFuture.failedFuture(error)));
     }
 
     private Answer decode(byte[] reply) throws MalformedException {

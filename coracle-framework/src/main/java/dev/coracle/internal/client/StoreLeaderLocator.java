@@ -1,6 +1,6 @@
 package dev.coracle.internal.client;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.LeaderLocator;
 import dev.coracle.internal.route.RequestDestination;
@@ -17,10 +17,14 @@ record StoreLeaderLocator(ClientClusterBinding cluster, LeaderLocator members, L
      * cluster kind are all {@code "store"}.
      */
     static final ExpectedGroupDescriptor GROUP = new ExpectedGroupDescriptor(
-            ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, ClusterKindMatcher.STORE, "", 0);
+            ApplicationKindCompatibility.STORE,
+            ApplicationKindCompatibility.STORE,
+            ApplicationKindCompatibility.STORE,
+            "",
+            0);
 
     private boolean isHosted() {
-        return cluster.kind().equals(ClusterKindMatcher.HOST);
+        return cluster.kind().equals(ApplicationKindCompatibility.HOST);
     }
 
     @Override

@@ -1,10 +1,10 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.ClusterKindMatcher;
-import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -38,8 +38,8 @@ public final class StoreRpcCaller implements Caller {
      * @param callers opens a caller for a given kind of cluster
      */
     public StoreRpcCaller(Function<String, Caller> callers) {
-        members = callers.apply(ClusterKindMatcher.STORE);
-        newHostCaller = () -> callers.apply(ClusterKindMatcher.HOST);
+        members = callers.apply(ApplicationKindCompatibility.STORE);
+        newHostCaller = () -> callers.apply(ApplicationKindCompatibility.HOST);
     }
 
     /**
@@ -70,12 +70,13 @@ public final class StoreRpcCaller implements Caller {
         ClientClusterBinding binding = cluster;
         MemberList known = binding == null ? null : binding.members();
         if (known != null && !known.members().isEmpty()) {
-            return call.apply(known.kind().equals(ClusterKindMatcher.HOST) ? hosts() : members);
+            return call.apply(known.kind().equals(ApplicationKindCompatibility.HOST) ? hosts() : members);
         }
         return call.apply(members)
-                .exceptionallyCompose(error -> RpcCalls.isOtherCluster(error)
-                                && RefusalPhrase.OTHER_KIND.isIn(
-                                        RpcCalls.text(error), ClusterKindMatcher.describe(ClusterKindMatcher.HOST))
+                .exceptionallyCompose(error -> RpcClientUtils.isOtherCluster(error)
+                                && WireErrorMessagePhrase.OTHER_KIND.isIn(
+                                        RpcClientUtils.text(error),
+                                        ApplicationKindCompatibility.describe(ApplicationKindCompatibility.HOST))
                         ? call.apply(hosts())
                         : CompletableFuture.failedFuture(error));
     }

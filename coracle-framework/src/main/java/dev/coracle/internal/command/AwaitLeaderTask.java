@@ -3,7 +3,7 @@ package dev.coracle.internal.command;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 
@@ -11,7 +11,7 @@ import dev.coracle.node.Reply;
  * A task that succeeds once the group has a leader that has committed an entry in its own term. The task writes nothing
  * to the log.
  */
-public record AwaitLeaderTask() implements VoidLeaderTask {
+public record AwaitLeaderTask() implements LeaderTaskWithoutResult {
     @Override
     public CallKind kind() {
         return CallKind.AWAIT_LEADER;

@@ -7,13 +7,13 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.Reply;
 
 /** Closes a client's session. */
-public record CloseSessionTask(SessionId session) implements VoidLeaderTask {
+public record CloseSessionTask(SessionId session) implements LeaderTaskWithoutResult {
     @Override
     public CallKind kind() {
         return CallKind.CLOSE_SESSION;

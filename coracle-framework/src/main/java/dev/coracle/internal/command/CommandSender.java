@@ -17,9 +17,9 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.request.SessionCommandCallback;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -121,7 +121,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         byte[] key = once.key().getBytes(StandardCharsets.UTF_8);
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
-        if (refusal == null && !(options.format instanceof NativeLogFormat)) {
+        if (refusal == null && !(options.format instanceof CoracleLogFormat)) {
             refusal = ReplyCallbacks.refused(
                     "key: a cluster of raft-rs's dialect has none; propose the command without it");
         } else if (refusal == null && bytes.length + key.length > Math.max(options.maxEntryBytes, Once.MAX_BYTES * 2)) {

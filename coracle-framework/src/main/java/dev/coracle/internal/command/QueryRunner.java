@@ -9,8 +9,8 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.internal.application.ApplicationCodeGuard;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -228,7 +228,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                     Failure.Kind.COMMAND_REFUSED,
                     cause instanceof CommandRefusedException refusal
                             ? refusal.getMessage()
-                            : RefusalPhrase.HARMFUL_QUERY.words() + "threw: " + ApplicationCodeGuard.describe(cause)));
+                            : WireErrorMessagePhrase.HARMFUL_QUERY.words() + "threw: "
+                                    + ApplicationCodeGuard.describe(cause)));
         }
     }
 

@@ -1,8 +1,8 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record QueryTask<R extends @Nullable Object>(
         byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait)
-        implements StateMachineTask<R> {
+        implements StateMachineRequest<R> {
     /**
      * Returns a non-retryable refusal for a query that has hung or crashed a member, and would do the same to the next
      * leader.
@@ -30,7 +30,7 @@ public record QueryTask<R extends @Nullable Object>(
     public static Failure notRepeated(String harm) {
         return ReplyCallbacks.failure(
                 Failure.Kind.COMMAND_REFUSED,
-                RefusalPhrase.HARMFUL_QUERY.words() + harm
+                WireErrorMessagePhrase.HARMFUL_QUERY.words() + harm
                         + ", so it is not repeated at another member. Make it quick, or answer it on"
                         + " another thread with queryAsync");
     }

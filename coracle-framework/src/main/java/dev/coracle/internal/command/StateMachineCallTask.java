@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StateMachineCallTask<R extends @Nullable Object>(
         byte[] request, Mode mode, Codec<R> results, StateMachineCallTask.@Nullable Receiver<R> receiver)
-        implements StateMachineTask<R> {
+        implements StateMachineRequest<R> {
     /** Handles calls to the state machine on the leader. */
     public interface Receiver<R extends @Nullable Object> {
         void submit(StateMachineCallTask<R> call, long deadlineNanos, Reply<R> reply);

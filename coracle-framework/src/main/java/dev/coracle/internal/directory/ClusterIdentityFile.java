@@ -2,7 +2,7 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.Member;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *     different directory for that member
  * @param past the former members. Used only in a raft-rs cluster, whose snapshots do not record them
  * @param floor the lowest version that may run in this directory
- * @param kind the kind of application that the cluster runs, or {@link ClusterKindMatcher#NONE} if an older version wrote the
+ * @param kind the kind of application that the cluster runs, or {@link ApplicationKindCompatibility#NONE} if an older version wrote the
  *     file last
  * @param founding how this node bootstrapped the cluster
  */
@@ -407,7 +407,7 @@ public record ClusterIdentityFile(
                     confirmed,
                     new Past(removed, Long.parseUnsignedLong(values.getOrDefault("next-id", "1"))),
                     format.equals("1") ? CompatibilityVersion.NONE : floor(path, values),
-                    values.getOrDefault("kind", ClusterKindMatcher.NONE),
+                    values.getOrDefault("kind", ApplicationKindCompatibility.NONE),
                     founding(values));
         } catch (IllegalArgumentException e) {
             throw damaged(path, e.getMessage());

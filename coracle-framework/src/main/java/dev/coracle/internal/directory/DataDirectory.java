@@ -3,7 +3,7 @@ package dev.coracle.internal.directory;
 import dev.coracle.StartException;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -429,7 +429,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         restoring.set("");
         stored.deleteLogsAndSnapshots();
-        new SkippedEntryFiles(Objects.requireNonNull(disk), path).clear();
+        new SkippedEntryMarkerFiles(Objects.requireNonNull(disk), path).clear();
     }
 
     /**

@@ -8,8 +8,8 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.node.Disk;
 import dev.coracle.node.SnapshotStore;
@@ -78,7 +78,7 @@ public final class HostDirectoryReader {
             }
         }
         ConfigurationReplayer members = new ConfigurationReplayer(
-                root.snapshot(), ConfState.EMPTY, NativeLogFormat.INSTANCE.changes(), warning -> {});
+                root.snapshot(), ConfState.EMPTY, CoracleLogFormat.INSTANCE.changes(), warning -> {});
         catalogue.follow(members.state());
         root.entries().read(root.snapshot().index() + 1, root.lastIndex(), entry -> {
             boolean committed = entry.index() <= root.hardState().commit();

@@ -2,7 +2,7 @@ package dev.coracle.internal.directory;
 
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
+import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.node.Disk;
 import dev.coracle.node.DiskFile;
 import dev.coracle.node.StorageException;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * @param owner a number that differs between any two members that use the same directory. It does not change when a
  *     cluster is recovered, because the member keeps its log
  */
-public record VerifiedLogRangeFile(Disk disk, Path directory, long owner) implements VerifiedLogRangeStore {
+public record VerifiedLogRangeFile(Disk disk, Path directory, long owner) implements ChecksumVerificationProgressFile {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
     private static final String NAME = "effects-agreed";
     private static final int BYTES = 32;

@@ -9,10 +9,10 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Clock;
 import dev.coracle.node.RaftNode;
@@ -85,8 +85,8 @@ record GroupBackupCallHandler(
     }
 
     private void sendGroup(ByteReader in, Responder responder) throws MalformedException {
-        ReplicaSlot slot = replicas.slot(in.text("group"));
-        GroupEngine<?, ?, ?> replica = slot == null ? null : slot.serving();
+        ReplicaLifecycleManager slot = replicas.slot(in.text("group"));
+        GroupMemberAssembler<?, ?, ?> replica = slot == null ? null : slot.serving();
         sender.handle(replica == null ? null : replica.backups(), in, responder);
     }
 }

@@ -17,22 +17,22 @@ import dev.coracle.internal.hosts.admin.GroupAdminServices;
 import dev.coracle.internal.hosts.replicas.HeapGauge;
 import dev.coracle.internal.hosts.replicas.HostHealth;
 import dev.coracle.internal.hosts.replicas.HostPlacementInfoProvider;
+import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.ReplicaFactory;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
-import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
-import dev.coracle.internal.hosts.root.HostPlacementServices;
 import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
+import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
 import dev.coracle.internal.local.LateBoundNetwork;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.member.MemberResources;
-import dev.coracle.internal.process.MultiGroupHostingHooks;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.process.HostStartupExtension;
 import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * Assembles the parts of a host other than its root group: the thread pools, the shared log and the replicas. Also
  * stops them in order.
  */
-final class HostAssembler implements MultiGroupHostingHooks {
+final class HostAssembler implements HostStartupExtension {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final MemberConfiguration<?, ?, ?> settings;
@@ -67,7 +67,7 @@ final class HostAssembler implements MultiGroupHostingHooks {
     private final ValidatedGroupDeclarations declared;
     private final GroupCatalogue catalogue;
     private final HostResourceBudgets budgets;
-    private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
+    private final Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted;
     private final HostStorage storage;
     private final World.Pools pools;
 
@@ -83,10 +83,10 @@ final class HostAssembler implements MultiGroupHostingHooks {
      * @param joins whether the host was not yet a member when it started
      */
     record Parts(
-            GroupEngine<?, ?, ?> root,
-            MemberResources resources,
+            GroupMemberAssembler<?, ?, ?> root,
+            MemberThreadsAndListeners resources,
             LateBoundNetwork network,
-            HostPlacementServices placement,
+            ReplicaPlacementCoordinator placement,
             ReplicaSet replicas,
             ReplicaStatusCollector reports,
             HostHealth health,
@@ -102,7 +102,7 @@ final class HostAssembler implements MultiGroupHostingHooks {
             ValidatedGroupDeclarations declared,
             GroupCatalogue catalogue,
             HostResourceBudgets budgets,
-            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
+            Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted) {
         this.settings = settings;
         this.world = world;
         this.declared = declared;
@@ -167,10 +167,13 @@ final class HostAssembler implements MultiGroupHostingHooks {
     @Override
     @SuppressWarnings("unchecked") // The root group's state machine is always the catalog of groups.
     public void assemble(
-            GroupEngine<?, ?, ?> root, MemberResources resources, DataDirectory directory, LateBoundNetwork network)
+            GroupMemberAssembler<?, ?, ?> root,
+            MemberThreadsAndListeners resources,
+            DataDirectory directory,
+            LateBoundNetwork network)
             throws StartException, StorageException {
-        SharedReplicaFiles files =
-                new SharedReplicaFiles(world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
+        HostWideReplicaStorage files = new HostWideReplicaStorage(
+                world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
         HeapGauge heap = new HeapGauge(world.threads());
         HostPlacementInfoProvider profile = new HostPlacementInfoProvider(
                 root.node().id(),
@@ -194,9 +197,9 @@ final class HostAssembler implements MultiGroupHostingHooks {
                 root.context().contacts(),
                 root.context().caller(),
                 resources.timing);
-        HostPlacementServices placement = new HostPlacementServices(
+        ReplicaPlacementCoordinator placement = new ReplicaPlacementCoordinator(
                 catalogue,
-                (GroupEngine<GroupCatalogueCommand, String, ?>) root,
+                (GroupMemberAssembler<GroupCatalogueCommand, String, ?>) root,
                 resources,
                 replicaCounts,
                 !(settings.zone + settings.leaderZone).isEmpty(),

@@ -9,14 +9,14 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
 import dev.coracle.internal.hosts.root.LeaderBalancer;
 import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
@@ -106,7 +106,7 @@ final class HostCallHandler {
     /** Returns whether this host has declared a group that the catalogue has not recorded yet. */
     private boolean awaitsRecord(String name) {
         GroupCatalogueState state = catalogue.get();
-        ReplicaSlot slot = replicas.slot(name);
+        ReplicaLifecycleManager slot = replicas.slot(name);
         return slot != null
                 && slot.row() == null
                 && state.group(name) == null
@@ -127,8 +127,8 @@ final class HostCallHandler {
     }
 
     private long leaderHost(String group) {
-        ReplicaSlot slot = replicas.slot(group);
-        GroupEngine<?, ?, ?> running = slot == null ? null : slot.running();
+        ReplicaLifecycleManager slot = replicas.slot(group);
+        GroupMemberAssembler<?, ?, ?> running = slot == null ? null : slot.running();
         return running == null ? 0 : ReplicaMetadata.hostOf(running.node().leader());
     }
 
@@ -143,7 +143,7 @@ final class HostCallHandler {
     }
 
     private void restart(ByteReader request, Responder responder) throws MalformedException {
-        ReplicaSlot slot = replicas.slot(request.text("group"));
+        ReplicaLifecycleManager slot = replicas.slot(request.text("group"));
         if (!ReceiverIdCheck.accepts(request, root.id(), responder)) {
             return;
         }

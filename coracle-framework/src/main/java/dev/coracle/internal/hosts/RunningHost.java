@@ -19,15 +19,15 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.hosts.admin.GroupAdminServices;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
-import dev.coracle.internal.hosts.root.HostPlacementServices;
-import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.member.RaftNodeStarter;
-import dev.coracle.internal.process.ProcessEngine;
+import dev.coracle.internal.process.ServerProcessAssembler;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
@@ -56,9 +56,9 @@ import java.util.stream.Stream;
 
 /** Starts a host and its groups, and serves the requests that involve more than one group. Thread-safe. */
 public final class RunningHost {
-    private final GroupEngine<?, ?, ?> root;
-    private final MemberResources resources;
-    private final HostPlacementServices placement;
+    private final GroupMemberAssembler<?, ?, ?> root;
+    private final MemberThreadsAndListeners resources;
+    private final ReplicaPlacementCoordinator placement;
     private final ReplicaSet replicas;
     private final ReplicaStatusCollector reports;
     private final ConsistentBackupSender cuts;
@@ -87,7 +87,7 @@ public final class RunningHost {
             MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> settings,
             GroupDeclarations declarations,
             BiFunction<GroupTypeSettings<?, ?, ?>, String, MemberConfiguration<?, ?, ?>> newReplica,
-            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted,
+            Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted,
             World world)
             throws StartException, StorageException {
         ValidatedGroupDeclarations declared = new ValidatedGroupDeclarations(declarations, newReplica);
@@ -106,7 +106,7 @@ public final class RunningHost {
         RunningHost host = null;
         boolean started = false;
         try {
-            ProcessEngine.start(ofRoot, hosting.rootWorld(), hosting);
+            ServerProcessAssembler.start(ofRoot, hosting.rootWorld(), hosting);
             host = new RunningHost(hosting.parts(), world.threads());
             host.startGroups(hosting, declared.entries(), settings.startTimeoutNanos());
             started = true;
@@ -171,7 +171,7 @@ public final class RunningHost {
         return due;
     }
 
-    public GroupEngine<?, ?, ?> root() {
+    public GroupMemberAssembler<?, ?, ?> root() {
         return root;
     }
 
@@ -197,7 +197,8 @@ public final class RunningHost {
     public void backupAtOneMoment(GroupCatalogueState catalogue, BackupGroupFilter selection, OutputStream out)
             throws IOException, StorageException {
         new ConsistentBackup(
-                        new LocalBackupHostGateway(root.requests(), root.node().id(), placement.editor(), cuts),
+                        new InProcessBackupSourceClient(
+                                root.requests(), root.node().id(), placement.editor(), cuts),
                         catalogue,
                         selection,
                         cuts.newNumber())
@@ -205,7 +206,7 @@ public final class RunningHost {
     }
 
     /** Restarts a stopped replica, and replies once it has restored its snapshot. */
-    public void restart(ReplicaSlot slot, Reply<VoidResult> reply) {
+    public void restart(ReplicaLifecycleManager slot, Reply<VoidResult> reply) {
         CompletableFuture<Optional<String>> outcome = slot.restart();
         var unused = CompletableFuture.anyOf(outcome, after(root.settings().startTimeoutNanos()))
                 .thenRun(() -> {
@@ -247,7 +248,8 @@ public final class RunningHost {
     /**
      * Collects and summarizes the status of the given groups. Never fails, and also works after the host has stopped.
      */
-    public <T> CompletableFuture<T> status(List<ReplicaSlot> slots, Function<List<GroupStatus>, T> summary) {
+    public <T> CompletableFuture<T> status(
+            List<ReplicaLifecycleManager> slots, Function<List<GroupStatus>, T> summary) {
         RequestPromise<T> promise = root.callbacks().newUnguardedPromise();
         var unused = reports.ask(slots, resources.timing.requestDeadlineNanos())
                 .thenAccept(samples -> promise.answer(summary.apply(
@@ -299,7 +301,7 @@ public final class RunningHost {
      * Returns whether a declared group has not been created yet because too few other hosts have registered its group
      * type.
      */
-    public boolean awaitsOtherHosts(ReplicaSlot slot) {
+    public boolean awaitsOtherHosts(ReplicaLifecycleManager slot) {
         return slot.row() == null && placement.declarers().othersLack(slot.type());
     }
 

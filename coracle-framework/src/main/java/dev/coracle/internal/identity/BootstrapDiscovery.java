@@ -15,7 +15,7 @@ import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
 import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
 import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaits;
 import dev.coracle.node.MemorySnapshotStore;
@@ -268,11 +268,12 @@ public final class BootstrapDiscovery implements AutoCloseable {
 
     private CompletableFuture<BootstrapProbeResult> presenceAt(String address, boolean decisive) {
         byte[] request = new ByteWriter().bool(decisive).toByteArray();
-        return RpcCalls.send(caller, 0, address, CallKind.PRESENCE, request, CALL_TIMEOUT)
-                .thenApply(RpcCalls.decoding(address, BootstrapProbeResult::decode))
-                .exceptionally(error -> RpcCalls.isUnknownKind(CallKind.PRESENCE, RpcCalls.text(error))
+        return RpcClientUtils.send(caller, 0, address, CallKind.PRESENCE, request, CALL_TIMEOUT)
+                .thenApply(RpcClientUtils.decoding(address, BootstrapProbeResult::decode))
+                .exceptionally(error -> RpcClientUtils.isUnknownKind(CallKind.PRESENCE, RpcClientUtils.text(error))
                         ? new BootstrapProbeResult.OlderMember()
-                        : new BootstrapProbeResult.Unknown(RpcCalls.text(error).replace(address + ": ", "")));
+                        : new BootstrapProbeResult.Unknown(
+                                RpcClientUtils.text(error).replace(address + ": ", "")));
     }
 
     private void updateSuspects(BootstrapProbeRound survey) {

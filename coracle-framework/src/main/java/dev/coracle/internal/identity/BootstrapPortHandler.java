@@ -1,6 +1,6 @@
 package dev.coracle.internal.identity;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
@@ -137,7 +137,7 @@ final class BootstrapPortHandler implements Admission, CallHandler, TransportLis
         // Treat an empty cluster name as a match, because older versions send no name.
         if (caller.clusterId() != settings.ignoreCluster
                 && (caller.clusterName().isEmpty() || caller.clusterName().equals(settings.clusterName))
-                && ClusterKindMatcher.match(caller.clusterKind(), settings.kind)) {
+                && ApplicationKindCompatibility.match(caller.clusterKind(), settings.kind)) {
             suspect(caller.address());
         }
     }

@@ -4,7 +4,7 @@ import dev.coracle.Member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterIdentityFile;
@@ -188,7 +188,7 @@ public final class DuplicateClusterDetector {
     private boolean mayBeFirstCluster(Handshake caller, ClusterIdentityFile file) {
         return caller.clusterId() != settings.ignoreCluster
                 && (caller.clusterName().isEmpty() || caller.clusterName().equals(file.clusterName()))
-                && ClusterKindMatcher.match(caller.clusterKind(), settings.kind)
+                && ApplicationKindCompatibility.match(caller.clusterKind(), settings.kind)
                 && !ClusterIds.isFoundedAfter(caller.clusterId(), file.clusterId(), clock.timeMillis());
     }
 

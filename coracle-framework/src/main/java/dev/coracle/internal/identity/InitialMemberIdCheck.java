@@ -10,7 +10,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.transport.grpc.CallException;
 import java.nio.ByteBuffer;
@@ -131,10 +131,10 @@ public final class InitialMemberIdCheck {
             if (reply.length < Long.BYTES || ByteBuffer.wrap(reply).getLong() == member.id()) {
                 agreed.add(member.id());
             }
-        } else if (RpcCalls.is(CallException.Kind.REFUSED, error)) {
+        } else if (RpcClientUtils.is(CallException.Kind.REFUSED, error)) {
             finish(new StartException(
                     StartException.Kind.IDENTITY,
-                    String.valueOf(RpcCalls.cause(error).getMessage())));
+                    String.valueOf(RpcClientUtils.cause(error).getMessage())));
         }
         if (agreed.size() >= needed) {
             finish(null);

@@ -1,9 +1,9 @@
 package dev.coracle.internal.identity;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -71,12 +71,13 @@ public final class MemberConnectionAdmission implements Admission {
     }
 
     static Verdict admitKind(String ownKind, String clusterKind) {
-        return ClusterKindMatcher.match(ownKind, clusterKind)
+        return ApplicationKindCompatibility.match(ownKind, clusterKind)
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        RefusalPhrase.OTHER_KIND.words(ClusterKindMatcher.describe(ownKind)) + ", but "
-                                + Phrase.CALLER_EXPECTS.words() + ClusterKindMatcher.describe(clusterKind)
+                        WireErrorMessagePhrase.OTHER_KIND.words(ApplicationKindCompatibility.describe(ownKind))
+                                + ", but "
+                                + Phrase.CALLER_EXPECTS.words() + ApplicationKindCompatibility.describe(clusterKind)
                                 + ". Correct the address");
     }
 

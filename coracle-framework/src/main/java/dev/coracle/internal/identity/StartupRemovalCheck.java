@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,8 +29,8 @@ public final class StartupRemovalCheck {
         CompletableFuture<Boolean> removed = new CompletableFuture<>();
         byte[] request = new ByteWriter().bool(false).toByteArray();
         CompletableFuture<?>[] calls = addresses.stream()
-                .map(address -> RpcCalls.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
-                        .thenApply(RpcCalls.decoding(address, BootstrapProbeResult::decode))
+                .map(address -> RpcClientUtils.send(caller, 0, address, CallKind.PRESENCE, request, TIMEOUT)
+                        .thenApply(RpcClientUtils.decoding(address, BootstrapProbeResult::decode))
                         .thenAccept(answer -> {
                             if (answer instanceof BootstrapProbeResult.InCluster other
                                     && other.clusterId() == member.clusterId()) {

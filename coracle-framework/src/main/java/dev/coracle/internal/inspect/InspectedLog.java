@@ -5,9 +5,9 @@ import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ConfigurationReplayer;
 import dev.coracle.internal.directory.HostDirectoryReader;
-import dev.coracle.internal.raftify.RaftifyFormat;
+import dev.coracle.internal.raftify.RaftifyLibraryLogFormat;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfState;
@@ -34,7 +34,7 @@ public record InspectedLog(
     LogFormat format() {
         return file == null
                 ? null
-                : file.dialect() == Dialect.RAFT_RS ? new RaftifyFormat(0) : NativeLogFormat.INSTANCE;
+                : file.dialect() == Dialect.RAFT_RS ? new RaftifyLibraryLogFormat(0) : CoracleLogFormat.INSTANCE;
     }
 
     /**

@@ -1,6 +1,6 @@
 package dev.coracle.internal.inspect;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.node.Disk;
@@ -53,7 +53,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
                 action.on(new InspectedLog(
                         LogContents.of(location.get(), contents),
                         file,
-                        file == null ? ClusterKindMatcher.NONE : file.kind(),
+                        file == null ? ApplicationKindCompatibility.NONE : file.kind(),
                         null,
                         null));
                 contents.damage()
@@ -71,7 +71,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
         notes.accept("found host " + directory);
         host.notes().forEach(notes);
         if (group == null) {
-            action.on(new InspectedLog(host.root(), host.file(), ClusterKindMatcher.HOST, host, null));
+            action.on(new InspectedLog(host.root(), host.file(), ApplicationKindCompatibility.HOST, host, null));
         } else if (host.groups().contains(group)) {
             action.on(new InspectedLog(
                     host.log(group), host.file(), host.row(group).traits().kind(), host, group));

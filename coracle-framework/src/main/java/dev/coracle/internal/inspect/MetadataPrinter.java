@@ -1,7 +1,7 @@
 package dev.coracle.internal.inspect;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIdentityFile;
@@ -72,8 +72,8 @@ public final class MetadataPrinter {
             if (group != null) {
                 line(text, "Group", group);
             }
-            if (!found.kind().equals(ClusterKindMatcher.NONE)) {
-                line(text, "Runs", ClusterKindMatcher.describe(found.kind()));
+            if (!found.kind().equals(ApplicationKindCompatibility.NONE)) {
+                line(text, "Runs", ApplicationKindCompatibility.describe(found.kind()));
             }
             if (!file.floor().isNone()) {
                 line(text, "Requires", file.floor().toString());
@@ -129,8 +129,9 @@ public final class MetadataPrinter {
                 ? ""
                 : "\"node_id\":" + Long.toUnsignedString(file.id()) + ",\"cluster\":"
                         + StringEscaper.quoted(file.clusterName()) + ",";
-        String kind =
-                found.kind().equals(ClusterKindMatcher.NONE) ? "" : ",\"kind\":" + StringEscaper.quoted(found.kind());
+        String kind = found.kind().equals(ApplicationKindCompatibility.NONE)
+                ? ""
+                : ",\"kind\":" + StringEscaper.quoted(found.kind());
         String groups = host == null || found.group() != null
                 ? ""
                 : host.groups().stream()

@@ -2,8 +2,8 @@ package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
-import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
+import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public interface GroupStorage {
 
     /** Returns the files that record skipped entries, or null for an in-memory member. */
     @Nullable
-    SkippedEntryFiles skipFiles();
+    SkippedEntryMarkerFiles skipFiles();
 
     /** Returns whether the member has joined as a learner and still awaits its promotion to voter. */
     boolean awaitsVote();
@@ -55,7 +55,7 @@ public interface GroupStorage {
      * Returns the persistent record of the log entries whose effects (events, messages and timers) this member has
      * verified against the checksums in the log.
      */
-    VerifiedLogRangeStore agreements();
+    ChecksumVerificationProgressFile agreements();
 
     /** Returns the free disk space in bytes, or -1 if unknown. May block. */
     long usableBytes();

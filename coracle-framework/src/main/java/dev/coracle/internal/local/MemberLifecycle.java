@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemberLifecycle {
     /** The stop reason for an exhausted heap. Preallocated, because allocation may fail when it is needed. */
     private static final StopReason OUT_OF_MEMORY =
-            new StopReason(StopReason.Kind.FAILED, FailureAdvice.OUT_OF_MEMORY, null);
+            new StopReason(StopReason.Kind.FAILED, MemberFailureMessageBuilder.OUT_OF_MEMORY, null);
 
     private final Consumer<StopReason> shutDown;
 
@@ -90,7 +90,7 @@ public final class MemberLifecycle {
 
     private static StopReason failure(Throwable cause) {
         try {
-            return new StopReason(StopReason.Kind.FAILED, FailureAdvice.of(cause), cause);
+            return new StopReason(StopReason.Kind.FAILED, MemberFailureMessageBuilder.of(cause), cause);
         } catch (OutOfMemoryError e) {
             return OUT_OF_MEMORY;
         }

@@ -6,8 +6,8 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -71,7 +71,7 @@ public final class GroupCallDispatcher {
 
     /** Refuses a call whose request is invalid. */
     public static void refuse(int kind, Exception invalid, Responder responder) {
-        responder.refuse(RefusalPhrase.UNREADABLE_CALL.words(kind) + invalid.getMessage());
+        responder.refuse(WireErrorMessagePhrase.UNREADABLE_CALL.words(kind) + invalid.getMessage());
     }
 
     /** Handles a call. If this method throws, no response has been sent. */

@@ -9,11 +9,11 @@ import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.request.NewMemberCompatibilityCheck;
+import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.ResultDecoder;
-import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.status.HostedGroupsStatus;
-import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.Transport;
 import java.time.Instant;
@@ -28,14 +28,14 @@ import java.util.random.RandomGenerator;
 public interface GroupContext {
     /** The parts of a group's behavior that differ between Coracle's native protocol and the raft-rs protocol. */
     record DialectRules(
-            LogFormat format, MembershipChangePolicy leaderRules, ThirdPartyLeaderForwarder foreignLeaders) {}
+            LogFormat format, MembershipChangePolicy leaderRules, NonCoracleLeaderRequestForwarder foreignLeaders) {}
 
     GroupMemberIdentity identity();
 
     DialectRules dialect();
 
     /**
-     * Returns the protocol for membership changes. This method is not called before {@link GroupEngine#prepare}, so an
+     * Returns the protocol for membership changes. This method is not called before {@link GroupMemberAssembler#prepare}, so an
      * implementation may build the protocol from the group's own components.
      */
     MembershipProtocol protocol();
@@ -58,7 +58,7 @@ public interface GroupContext {
     /** Returns the transport for Raft messages. Not called before {@link RaftNodeStarter#run}. */
     Transport transport();
 
-    GroupVersions versions();
+    MemberVersionProvider versions();
 
     /** Returns the component that raises the cluster's required version while this member is the leader. */
     RequireVersionTask.Leader versionRaise();
@@ -74,7 +74,7 @@ public interface GroupContext {
 
     List<String> certificateWarnings();
 
-    /** Returns the other groups that this member's process runs. Not called before {@link GroupEngine#prepare}. */
+    /** Returns the other groups that this member's process runs. Not called before {@link GroupMemberAssembler#prepare}. */
     default HostedGroupsStatus hostedGroups() {
         return HostedGroupsStatus.NONE;
     }

@@ -17,10 +17,10 @@ import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.command.QueryTask;
 import dev.coracle.internal.command.SessionProposeTask;
 import dev.coracle.internal.command.StateMachineCallTask;
-import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.effects.leader.DeliverMessagesTask;
 import dev.coracle.internal.effects.leader.IncomingMessageHandler;
 import dev.coracle.internal.effects.leader.InterGroupMessageBatch;
+import dev.coracle.internal.effects.leader.LeaderCallBatchProcessor;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
@@ -91,7 +91,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
     private final MemberRequestRouter route;
     private final CommandVersionGate gate;
     private final QueryRunner<C, R> queries;
-    private final @Nullable DecidingStateMachineRunner<C, R> decisions;
+    private final @Nullable LeaderCallBatchProcessor<C, R> decisions;
     private final IncomingMessageHandler<?> messages;
     private final OutboxAdminRequestHandler effects;
 
@@ -103,7 +103,7 @@ final class LeaderTaskHandler<C, R extends @Nullable Object> {
             MemberRequestRouter route,
             CommandVersionGate gate,
             QueryRunner<C, R> queries,
-            @Nullable DecidingStateMachineRunner<C, R> decisions,
+            @Nullable LeaderCallBatchProcessor<C, R> decisions,
             IncomingMessageHandler<?> messages,
             OutboxAdminRequestHandler effects) {
         this.settings = settings;

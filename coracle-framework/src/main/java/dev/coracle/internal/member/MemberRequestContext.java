@@ -7,7 +7,7 @@ import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestSubmitterContext;
+import dev.coracle.internal.request.RequestOrigin;
 import dev.coracle.internal.status.ActivityCounters;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ record MemberRequestContext(
         MembershipView view,
         ActivityCounters counters,
         boolean isHosted)
-        implements RequestSubmitterContext {
+        implements RequestOrigin {
     @Override
     public <T extends @Nullable Object> RequestPromise<T> newPromise() {
         return callbacks.newPromise();

@@ -10,7 +10,6 @@ import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
 import dev.coracle.internal.effects.leader.ClockComparisonPeers;
 import dev.coracle.internal.effects.leader.ClockSkewLeaderTransfer;
 import dev.coracle.internal.effects.leader.ClockSkewMonitor;
-import dev.coracle.internal.effects.leader.DecidingStateMachineRunner;
 import dev.coracle.internal.effects.leader.DueTimerProposer;
 import dev.coracle.internal.effects.leader.EntryTimestampClock;
 import dev.coracle.internal.effects.leader.EventBatchSender;
@@ -19,10 +18,12 @@ import dev.coracle.internal.effects.leader.IdempotencyKeyExpirer;
 import dev.coracle.internal.effects.leader.IdempotencyKeyMemoryTracker;
 import dev.coracle.internal.effects.leader.IncomingMessageHandler;
 import dev.coracle.internal.effects.leader.InterGroupMessageSender;
-import dev.coracle.internal.effects.leader.MessageAckSynchronizer;
+import dev.coracle.internal.effects.leader.LeaderCallBatchProcessor;
+import dev.coracle.internal.effects.leader.MessageAckFetcher;
 import dev.coracle.internal.effects.leader.MessageGapTracker;
-import dev.coracle.internal.effects.leader.MessageRecipientSynchronizer;
+import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
+import dev.coracle.internal.effects.leader.OutboxAndTimerEnablementPolicy;
 import dev.coracle.internal.effects.leader.OutboxAndTimerEntryProposer;
 import dev.coracle.internal.effects.leader.OutboxAndTimerMemoryLimits;
 import dev.coracle.internal.effects.leader.OutboxAndTimerProcessor;
@@ -32,7 +33,6 @@ import dev.coracle.internal.effects.leader.OutboxBackpressureGate;
 import dev.coracle.internal.effects.leader.OutboxDispatcher;
 import dev.coracle.internal.effects.leader.ProposalThrottle;
 import dev.coracle.internal.effects.leader.RequiredVersionProposer;
-import dev.coracle.internal.effects.leader.SideEffectActivationPolicy;
 import dev.coracle.internal.effects.leader.SideEffectChecksumProposer;
 import dev.coracle.internal.effects.leader.StateMachineLivenessProbe;
 import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
@@ -56,14 +56,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutboxAndTimerLeaderServices implements AutoCloseable {
     final OutboxBackpressureGate admission;
-    final MessageRecipientSynchronizer addresses;
+    final MessageRecipientIdRecorder addresses;
     final IncomingMessageHandler<?> intake;
     private final OutboxAndTimerProcessor work;
     final ClockSkewMonitor clocks;
     final ChecksumMismatchResolver changes;
 
     /** The loop that runs calls on the leader, or null unless the state machine is a {@link DecidingStateMachine}. */
-    private final @Nullable DecidingStateMachineRunner<?, ?> decisions;
+    private final @Nullable LeaderCallBatchProcessor<?, ?> decisions;
 
     private final Supplier<String> schemaProblem;
     private final OutboxAndTimerState state;
@@ -78,7 +78,7 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
             OutboxAndTimerEntryApplier<?, ?> rules,
             Supplier<Membership> membership,
             RunningCommandTracker tracker,
-            MemberResources resources,
+            MemberThreadsAndListeners resources,
             RaftNodeHolder node,
             GroupContext context,
             MembershipView view,
@@ -103,10 +103,10 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
         GroupDeletionFence closure = new GroupDeletionFence(state, proposals, identity.clusterId());
         RequiredVersionProposer version = new RequiredVersionProposer(
                 state, settings, logged, context.versions(), gate, proposals, resources.timer, worker);
-        SideEffectActivationPolicy beginPolicy = new SideEffectActivationPolicy(
+        OutboxAndTimerEnablementPolicy beginPolicy = new OutboxAndTimerEnablementPolicy(
                 rules, settings, identity, proposals, resources.timer, gate, context.versions(), version);
         addresses =
-                new MessageRecipientSynchronizer(state, context.recipients(), proposals, worker, identity.clusterId());
+                new MessageRecipientIdRecorder(state, context.recipients(), proposals, worker, identity.clusterId());
         MessageGapTracker gaps = new MessageGapTracker(state, addresses, proposals);
         OutboxDispatcher dispatcher = new OutboxDispatcher(
                 state,
@@ -141,10 +141,10 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
                 state, limits, dispatcher, proposals, gaps, deciding, settings.group, identity.clusterId());
         decisions = deciding == null
                 ? null
-                : new DecidingStateMachineRunner<>(
+                : new LeaderCallBatchProcessor<>(
                         deciding,
                         settings,
-                        new DecidingStateMachineRunner.Conditions(
+                        new LeaderCallBatchProcessor.Conditions(
                                 beginPolicy,
                                 closure,
                                 limits,
@@ -178,7 +178,7 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
                 settings,
                 context.dialect().format(),
                 proposals);
-        MessageAckSynchronizer receipts = new MessageAckSynchronizer(state, addresses, proposals, work::readyTerm);
+        MessageAckFetcher receipts = new MessageAckFetcher(state, addresses, proposals, work::readyTerm);
         intake = new IncomingMessageHandler<>(
                 settings, state, beginPolicy, addresses, receipts, closure, limits, pacer, report, proposals);
         control = new OutboxAdminRequestHandler(
@@ -217,8 +217,8 @@ public final class OutboxAndTimerLeaderServices implements AutoCloseable {
     }
 
     @SuppressWarnings("unchecked") // The runner was created for the same command and result types.
-    <C, R extends @Nullable Object> @Nullable DecidingStateMachineRunner<C, R> decisions() {
-        return (DecidingStateMachineRunner<C, R>) decisions;
+    <C, R extends @Nullable Object> @Nullable LeaderCallBatchProcessor<C, R> decisions() {
+        return (LeaderCallBatchProcessor<C, R>) decisions;
     }
 
     /** Returns why the member is not ready although it has caught up, or the empty string if the member is ready. */

@@ -2,11 +2,11 @@ package dev.coracle.internal.member;
 
 import dev.coracle.MemberReport;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.checkpoint.PeerStorageTypeProvider;
+import dev.coracle.internal.checkpoint.PeerDiskStateMachineLookup;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.status.MemberReportCollector;
-import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * Tells a disk-based state machine whether the other members keep their state on disk or on the heap, and whether they
  * are healthy. The answers come from the versions and status that those members report.
  */
-final class PeerStorageTypeTracker implements PeerStorageTypeProvider {
+final class PeerStorageTypeTracker implements PeerDiskStateMachineLookup {
     /**
      * The number of election timeouts to wait for a majority of the voters to report their versions. The wait is longer
      * than the interval at which versions are requested, so it includes at least one request.
@@ -27,7 +27,7 @@ final class PeerStorageTypeTracker implements PeerStorageTypeProvider {
     private static final int WAIT_ELECTION_TIMEOUTS = 4;
 
     private final RaftNodeHolder node;
-    private final GroupVersions versions;
+    private final MemberVersionProvider versions;
     private final Supplier<MemberReportCollector> reports;
     private final MemberTiming timing;
 
@@ -40,7 +40,10 @@ final class PeerStorageTypeTracker implements PeerStorageTypeProvider {
     private long waitingSinceNanos;
 
     PeerStorageTypeTracker(
-            RaftNodeHolder node, GroupVersions versions, Supplier<MemberReportCollector> reports, MemberTiming timing) {
+            RaftNodeHolder node,
+            MemberVersionProvider versions,
+            Supplier<MemberReportCollector> reports,
+            MemberTiming timing) {
         this.node = node;
         this.versions = versions;
         this.reports = reports;

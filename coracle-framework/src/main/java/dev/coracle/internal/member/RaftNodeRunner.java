@@ -6,9 +6,9 @@ import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Effects;
 import dev.coracle.internal.application.GuardedStorageObserver;
-import dev.coracle.internal.application.ReusableStateMachineWrapper;
+import dev.coracle.internal.application.ResettableStateMachine;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.local.FailureAdvice;
+import dev.coracle.internal.local.MemberFailureMessageBuilder;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.local.RaftNodeHolder;
@@ -16,7 +16,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.OutboxAndTimerStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.state.RunningCommandTracker;
-import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
@@ -38,7 +38,7 @@ final class RaftNodeRunner {
     private final GroupContext context;
     private final MemberLogAndSnapshotStores stores;
     private final ReplicatedState<?, ?> replica;
-    private final ReusableStateMachineWrapper<?, ?> machine;
+    private final ResettableStateMachine<?, ?> machine;
     private final RaftNodeHolder node;
     private final RaftObserver observer;
     private final MemberLifecycle lifecycle;
@@ -55,7 +55,7 @@ final class RaftNodeRunner {
             GroupContext context,
             MemberLogAndSnapshotStores stores,
             ReplicatedState<?, ?> replica,
-            ReusableStateMachineWrapper<?, ?> machine,
+            ResettableStateMachine<?, ?> machine,
             RaftNodeHolder node,
             RaftObserver observer,
             MemberLifecycle lifecycle,
@@ -81,7 +81,7 @@ final class RaftNodeRunner {
         }
         LogStore opened = stores.log().open();
         log = opened;
-        SkippedEntryFiles skipFiles = context.storage().skipFiles();
+        SkippedEntryMarkerFiles skipFiles = context.storage().skipFiles();
         boolean skips = context.identity().dialect() == Dialect.NATIVE
                 && (!settings.skippedEntries.isEmpty()
                         || (skipFiles != null && !skipFiles.indexes().isEmpty()));
@@ -124,10 +124,11 @@ final class RaftNodeRunner {
         if (command == null || command.thrown() != cause) {
             lifecycle.fail(cause);
         } else if (settings.isOnDisk() && cause instanceof UncheckedIOException) {
-            lifecycle.stop(new StopReason(StopReason.Kind.FAILED, FailureAdvice.ofDisk(command), cause));
+            lifecycle.stop(new StopReason(StopReason.Kind.FAILED, MemberFailureMessageBuilder.ofDisk(command), cause));
         } else {
             lifecycle.failAtCommand(
-                    FailureAdvice.of(command, context.identity().clusterId(), settings.name("skipEntry")), cause);
+                    MemberFailureMessageBuilder.of(command, context.identity().clusterId(), settings.name("skipEntry")),
+                    cause);
         }
     }
 

@@ -3,7 +3,7 @@ package dev.coracle.internal.member;
 import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.application.ReusableStateMachineWrapper;
+import dev.coracle.internal.application.ResettableStateMachine;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -35,7 +35,7 @@ public final class RaftNodeStarter {
     private final RaftNodeRunner runner;
     private final RaftNodeHolder node;
     private final ReplicatedState<?, ?> replica;
-    private final ReusableStateMachineWrapper<?, ?> machine;
+    private final ResettableStateMachine<?, ?> machine;
     /**
      * Returns true once the startup check of the state machine has finished. The check verifies that replaying the log
      * produces the same events, messages and timers as were recorded earlier. The member's start is not complete until
@@ -55,7 +55,7 @@ public final class RaftNodeStarter {
             RaftNodeRunner runner,
             RaftNodeHolder node,
             ReplicatedState<?, ?> replica,
-            ReusableStateMachineWrapper<?, ?> machine,
+            ResettableStateMachine<?, ?> machine,
             BooleanSupplier fitsLog,
             MemberLifecycle lifecycle,
             World.Worker worker,

@@ -2,14 +2,14 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -20,7 +20,7 @@ import dev.coracle.node.Reply;
  * Records a member's address in the Raft log. Also records the member's data directory ID (incarnation) if the log does
  * not have it yet.
  */
-public record AnnounceAddressTask(long id, String address, long incarnation) implements VoidLeaderTask {
+public record AnnounceAddressTask(long id, String address, long incarnation) implements LeaderTaskWithoutResult {
     public AnnounceAddressTask {
         AddressValidator.require("address", address, 1);
     }
@@ -54,7 +54,7 @@ public record AnnounceAddressTask(long id, String address, long incarnation) imp
         local.withMembership(deadlineNanos, reply, members -> {
             MemberTable.Details known = members.table().member(id);
             if (known == null) {
-                reply.failed(ReplyCallbacks.refused(RefusalPhrase.NO_MEMBER.words(MemberIds.nameOf(id))));
+                reply.failed(ReplyCallbacks.refused(WireErrorMessagePhrase.NO_MEMBER.words(MemberIds.nameOf(id))));
             } else if (local.contacts().isReachableElsewhere(id, address)) {
                 // Refuse the new address while the member still appears reachable at its old one. Either a copy of the
                 // member is running there, or the old connection has not closed yet, in which case a retry will

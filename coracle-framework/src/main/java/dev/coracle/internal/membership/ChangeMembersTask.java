@@ -2,8 +2,8 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -98,7 +98,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
 
     private @Nullable String refusal(Membership members, LeaderTaskContext local) {
         if (isSelfPromotion() && !members.configuration().contains(sender)) {
-            return RefusalPhrase.NO_MEMBER.words(MemberIds.nameOf(sender));
+            return WireErrorMessagePhrase.NO_MEMBER.words(MemberIds.nameOf(sender));
         }
         if (changes.isEmpty() || changes.size() != addresses.size()) {
             return "changes: " + changes.size() + " changes and " + addresses.size()

@@ -9,10 +9,10 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Adds a node that has already reserved its ID to the cluster. */
-public record JoinTask(long id, String address, long incarnation) implements VoidLeaderTask {
+public record JoinTask(long id, String address, long incarnation) implements LeaderTaskWithoutResult {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /** The timeout of the leader's call to the joining node. */
@@ -110,7 +110,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
      */
     private void identify(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         var unused = call(CallKind.IDENTIFY_JOINER, local, IDENTIFY_ATTEMPTS).whenComplete((response, error) -> {
-            if (RpcCalls.is(CallException.Kind.REFUSED, error)) {
+            if (RpcClientUtils.is(CallException.Kind.REFUSED, error)) {
                 var unusedToo = call(CallKind.IDENTIFY, local, IDENTIFY_ATTEMPTS)
                         .whenComplete((legacyResponse, legacyError) -> onIdentified(
                                 () -> new JoiningNodeInfo(
@@ -134,7 +134,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
 
     private CompletableFuture<byte[]> call(CallKind kind, LeaderTaskContext local, int attempts) {
         return local.call(address, kind, new byte[0], IDENTIFY_TIMEOUT)
-                .exceptionallyCompose(error -> attempts > 1 && RpcCalls.is(CallException.Kind.UNREACHABLE, error)
+                .exceptionallyCompose(error -> attempts > 1 && RpcClientUtils.is(CallException.Kind.UNREACHABLE, error)
                         ? call(kind, local, attempts - 1)
                         : CompletableFuture.failedFuture(error));
     }
@@ -156,7 +156,7 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         try {
             if (error != null) {
                 refusal = "it does not answer the leader: "
-                        + RpcCalls.cause(error).getMessage();
+                        + RpcClientUtils.cause(error).getMessage();
             } else {
                 joiner = response.read();
                 refusal = refusal(joiner.identity());
@@ -166,8 +166,8 @@ public record JoinTask(long id, String address, long incarnation) implements Voi
         }
         if (joiner == null || refusal != null) {
             String text = aboutAddress(address) + refusal;
-            boolean busy = RpcCalls.is(CallException.Kind.DEADLINE, error)
-                    || RpcCalls.is(CallException.Kind.OVERLOADED, error);
+            boolean busy = RpcClientUtils.is(CallException.Kind.DEADLINE, error)
+                    || RpcClientUtils.is(CallException.Kind.OVERLOADED, error);
             reply.failed(busy ? NewVoterQuorumCheck.retryable(text) : ReplyCallbacks.refused(text));
             return;
         }

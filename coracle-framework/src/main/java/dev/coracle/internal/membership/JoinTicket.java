@@ -1,6 +1,6 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -31,6 +31,7 @@ public record JoinTicket(long clusterId, long id, long leader, SortedMap<Long, S
         for (int i = in.count("peers", 12); i > 0; i--) {
             peers.put(in.int64("peer"), in.text("address"));
         }
-        return new JoinTicket(clusterId, id, leader, peers, in.hasMore() ? in.text("kind") : ClusterKindMatcher.NONE);
+        return new JoinTicket(
+                clusterId, id, leader, peers, in.hasMore() ? in.text("kind") : ApplicationKindCompatibility.NONE);
     }
 }

@@ -3,9 +3,9 @@ package dev.coracle.internal.membership;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLifecycle;
@@ -159,7 +159,7 @@ public final class LearnerPromoter {
             if (changed && isWaiting() && !node.hasStopped()) {
                 log.delay(warning());
             }
-            if (RefusalPhrase.WAITS_FOR_OTHERS.isIn(reason)) {
+            if (WireErrorMessagePhrase.WAITS_FOR_OTHERS.isIn(reason)) {
                 promoted.complete(VoidResult.DONE);
             }
             worker.schedule(this::catchUp, timing.electionNanos());

@@ -4,7 +4,7 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeV2;
@@ -13,7 +13,7 @@ import dev.coracle.raft.ConfChangeV2;
  * Makes the leader leave a joint configuration. This task does not run a {@link NewVoterQuorumCheck} to see whether the
  * new voters are available. Its log entry cannot be committed without a majority of them anyway.
  */
-public record LeaveJointConsensusTask() implements VoidLeaderTask {
+public record LeaveJointConsensusTask() implements LeaderTaskWithoutResult {
     @Override
     public CallKind kind() {
         return CallKind.LEAVE_JOINT;

@@ -8,7 +8,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.LeaderRequestRouter;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
@@ -23,7 +23,7 @@ public final class MemberRemovalHandler {
     private final MemberLifecycle lifecycle;
     private final LeaderRequestRouter route;
     private final World.Worker worker;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
 
     /** Whether the application has asked this member to leave. */
@@ -35,7 +35,7 @@ public final class MemberRemovalHandler {
             MemberLifecycle lifecycle,
             LeaderRequestRouter route,
             World.Worker worker,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.id = id;
         this.storage = storage;

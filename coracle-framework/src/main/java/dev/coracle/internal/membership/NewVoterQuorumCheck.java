@@ -1,12 +1,12 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -256,13 +256,14 @@ final class NewVoterQuorumCheck {
         if (address == null || leftNanos <= 0 || !asked.add(voter)) {
             return;
         }
-        byte[] request = RpcCalls.awaitAppliedRequest(voter, index, leftNanos);
+        byte[] request = RpcClientUtils.awaitAppliedRequest(voter, index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
                     // Also accept a voter that rejected this RPC. Coracle's first release and raftify nodes do not
                     // support the RPC, so they pass the check by merely storing the empty test entry.
                     if (error == null
-                            || RpcCalls.leaderFailure(error, RawNode.NONE).certainty() == Failure.Certainty.NOT_DONE) {
+                            || RpcClientUtils.leaderFailure(error, RawNode.NONE).certainty()
+                                    == Failure.Certainty.NOT_DONE) {
                         applied.add(voter);
                     } else {
                         asked.remove(voter);
@@ -290,7 +291,7 @@ final class NewVoterQuorumCheck {
         List<Long> members = VoterChange.without(lagging, change.newcomers());
         return members.isEmpty()
                 ? null
-                : describe(members, status) + ", and " + RefusalPhrase.WAITS_FOR_OTHERS.words()
+                : describe(members, status) + ", and " + WireErrorMessagePhrase.WAITS_FOR_OTHERS.words()
                         + ": start or repair each lagging member, or remove it if it does not come back";
     }
 

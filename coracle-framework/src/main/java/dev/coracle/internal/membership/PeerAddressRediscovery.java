@@ -3,7 +3,7 @@ package dev.coracle.internal.membership;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
@@ -188,7 +188,7 @@ public final class PeerAddressRediscovery {
     private void onAnnounced(@Nullable Throwable failure) {
         announcing.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
-        if (RefusalPhrase.NO_MEMBER.ends(text, MemberIds.nameOf(node.id()))) {
+        if (WireErrorMessagePhrase.NO_MEMBER.ends(text, MemberIds.nameOf(node.id()))) {
             departure.stopAsUnknown(text);
         }
     }

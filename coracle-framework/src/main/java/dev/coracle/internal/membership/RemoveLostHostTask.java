@@ -7,10 +7,10 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeTransition;
@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  * Removes a host that has permanently lost its data, without waiting for its replicas to move elsewhere. The task is
  * refused if the host responds.
  */
-public record RemoveLostHostTask(long id) implements VoidLeaderTask {
+public record RemoveLostHostTask(long id) implements LeaderTaskWithoutResult {
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     @Override
@@ -56,7 +56,7 @@ public record RemoveLostHostTask(long id) implements VoidLeaderTask {
         long nanos =
                 Math.max(1, Math.min(PROBE_NANOS, (deadlineNanos - local.clock().nanoTime()) / 2));
         var unused = local.call(address, CallKind.IDENTIFY, new byte[0], Duration.ofNanos(nanos))
-                .thenApply(RpcCalls.decoding(address, bytes -> RemoteMemberIdentity.read(new ByteReader(bytes))))
+                .thenApply(RpcClientUtils.decoding(address, bytes -> RemoteMemberIdentity.read(new ByteReader(bytes))))
                 .whenComplete((found, silence) -> {
                     if (id == local.node().id() || (silence == null && found.id() == id)) {
                         reply.failed(ReplyCallbacks.refused(

@@ -7,7 +7,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfChangeSingle;
@@ -16,7 +16,7 @@ import dev.coracle.raft.ConfState;
 import java.util.List;
 
 /** Removes a member. A leader that is to be removed first transfers leadership, and the new leader removes it. */
-public record RemoveMemberTask(long id) implements VoidLeaderTask {
+public record RemoveMemberTask(long id) implements LeaderTaskWithoutResult {
     @Override
     public CallKind kind() {
         return CallKind.REMOVE;

@@ -8,7 +8,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param expected the membership that must be in effect before the change, or null to accept any
  */
 public record RoleChangeTask(
-        List<ConfChangeSingle> changes, @Nullable Expected expected) implements VoidLeaderTask {
+        List<ConfChangeSingle> changes, @Nullable Expected expected) implements LeaderTaskWithoutResult {
     /** The voters and learners that a change expects to find. A joint configuration never matches. */
     public record Expected(SortedSet<Long> voters, SortedSet<Long> learners) {
         public static Expected of(Collection<Member> members) {

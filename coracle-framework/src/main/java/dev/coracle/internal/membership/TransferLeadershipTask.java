@@ -6,12 +6,12 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Reply;
 
 /** Transfers leadership to a voter. */
-public record TransferLeadershipTask(long target) implements VoidLeaderTask {
+public record TransferLeadershipTask(long target) implements LeaderTaskWithoutResult {
     @Override
     public CallKind kind() {
         return CallKind.TRANSFER;

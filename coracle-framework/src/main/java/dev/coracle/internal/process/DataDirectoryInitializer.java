@@ -5,7 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
@@ -128,10 +128,10 @@ final class DataDirectoryInitializer {
 
     private void requireNoContradiction(ClusterIdentityFile found) throws StartException {
         String conflict = null;
-        if (!ClusterKindMatcher.mayShareCluster(settings.kind, found.kind())) {
+        if (!ApplicationKindCompatibility.mayShareCluster(settings.kind, found.kind())) {
             conflict = settings.name("dataDirectory") + ": the cluster there runs "
-                    + ClusterKindMatcher.describe(found.kind())
-                    + ", but this member runs " + ClusterKindMatcher.describe(settings.kind)
+                    + ApplicationKindCompatibility.describe(found.kind())
+                    + ", but this member runs " + ApplicationKindCompatibility.describe(settings.kind)
                     + (settings.isHost() ? ", which cannot continue the data of a single member" : "");
         } else if (settings.dialect != null && settings.dialect != found.dialect()) {
             conflict = settings.name("dialect") + ": " + ClusterIdentityFile.dialectText(settings.dialect)
@@ -167,7 +167,7 @@ final class DataDirectoryInitializer {
             return;
         }
         Map<String, byte[]> replies =
-                seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, ClusterKindMatcher.NONE);
+                seeds.callAll(settings.seedAddresses(), CallKind.IDENTIFY, ApplicationKindCompatibility.NONE);
         replies.values().removeIf(reply -> belongsTo(settings.ignoreCluster, reply));
         if (!replies.isEmpty() && replies.values().stream().noneMatch(reply -> belongsTo(found.clusterId(), reply))) {
             throw contradiction(settings.name(modeSetting()) + ": "

@@ -11,9 +11,9 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler.Responder;
@@ -47,7 +47,7 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
     private final Supplier<List<Member>> members;
     private final Caller caller;
     private final World.Worker worker;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
 
     // The following fields are guarded by this object's lock.
@@ -64,7 +64,7 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
             Supplier<List<Member>> members,
             Caller caller,
             World.Worker worker,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.directory = directory;
         this.members = members;
@@ -138,10 +138,10 @@ final class LastBackupTimeRecorder implements LastBackupTracker {
         Duration timeout = Duration.ofNanos(timing.requestNanos());
         return CompletableFuture.allOf(members.get().stream()
                 .filter(member -> member.id() != directory.member().id())
-                .map(member -> RpcCalls.send(
+                .map(member -> RpcClientUtils.send(
                                 caller, 0, member.address(), CallKind.LAST_BACKUP, encode(known()), timeout)
-                        .thenApply(
-                                RpcCalls.decoding(member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
+                        .thenApply(RpcClientUtils.decoding(
+                                member.address(), reply -> new ByteReader(reply).int64("timeMillis")))
                         .thenCompose(this::learn))
                 .toArray(CompletableFuture<?>[]::new));
     }

@@ -7,8 +7,8 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.InitialMemberIdCheck;
@@ -177,7 +177,7 @@ final class MemberStarter {
                 requestAdmission(settings.seedAddresses(), deadlineNanos);
                 break;
             } catch (StartException e) {
-                boolean needsOperator = RefusalPhrase.FORMER_HOST_NEEDED.isIn(String.valueOf(e.getMessage()));
+                boolean needsOperator = WireErrorMessagePhrase.FORMER_HOST_NEEDED.isIn(String.valueOf(e.getMessage()));
                 boolean mayWait = settings.mode instanceof MemberConfiguration.Mode.Founders
                         || (needsOperator && firstDeadlineNanos - timing.nanoTime() > 0);
                 if (!mayWait || lifecycle.hasStopped() || !isTemporary(e)) {

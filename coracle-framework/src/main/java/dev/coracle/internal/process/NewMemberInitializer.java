@@ -5,7 +5,7 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterIdentityFile;
@@ -169,17 +169,17 @@ final class NewMemberInitializer {
             return file(detected, clusterIdOf(List.of()), ticket.id(), incarnation, members, addresses(members));
         }
         JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
-        if (!ClusterKindMatcher.mayShareCluster(settings.kind, ticket.kind())) {
+        if (!ApplicationKindCompatibility.mayShareCluster(settings.kind, ticket.kind())) {
             // The cluster runs a different kind of application. The contacted member did not detect this itself,
             // because it runs an older version than its leader or does not know the application's name.
             throw new StartException(
                     StartException.Kind.REFUSED,
                     settings.name("join") + ": the cluster at " + addresses + " runs "
-                            + ClusterKindMatcher.describe(ticket.kind()) + ", but this member runs "
-                            + ClusterKindMatcher.describe(settings.kind) + ". Correct the address");
+                            + ApplicationKindCompatibility.describe(ticket.kind()) + ", but this member runs "
+                            + ApplicationKindCompatibility.describe(settings.kind) + ". Correct the address");
         }
         return file(detected, ticket.clusterId(), ticket.id(), incarnation, List.of(), ticket.peers())
-                .withKind(ClusterKindMatcher.moreSpecific(settings.kind, ticket.kind()));
+                .withKind(ApplicationKindCompatibility.moreSpecific(settings.kind, ticket.kind()));
     }
 
     private void requireOtherAddress(List<String> addresses) throws StartException {

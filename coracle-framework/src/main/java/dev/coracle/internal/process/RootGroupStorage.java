@@ -9,11 +9,11 @@ import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
-import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
+import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.MemoryLogStore;
 import dev.coracle.node.MemorySnapshotStore;
@@ -33,7 +33,7 @@ record RootGroupStorage(
         World world,
         DataDirectory directory,
         CodecSchemaFile shape,
-        MultiGroupHostingHooks hosting)
+        HostStartupExtension hosting)
         implements GroupStorage {
     /**
      * The capacity of an in-memory log, as a multiple of the number of log bytes that the node keeps between snapshots.
@@ -102,8 +102,8 @@ record RootGroupStorage(
     }
 
     @Override
-    public @Nullable SkippedEntryFiles skipFiles() {
-        return settings.inMemory ? null : new SkippedEntryFiles(world.disk(), directory.path());
+    public @Nullable SkippedEntryMarkerFiles skipFiles() {
+        return settings.inMemory ? null : new SkippedEntryMarkerFiles(world.disk(), directory.path());
     }
 
     @Override
@@ -137,10 +137,10 @@ record RootGroupStorage(
     }
 
     @Override
-    public VerifiedLogRangeStore agreements() {
+    public ChecksumVerificationProgressFile agreements() {
         ClusterIdentityFile self = directory.member();
         return settings.inMemory
-                ? VerifiedLogRangeStore.NONE
+                ? ChecksumVerificationProgressFile.NONE
                 : new VerifiedLogRangeFile(world.disk(), directory.path(), self.incarnation());
     }
 }

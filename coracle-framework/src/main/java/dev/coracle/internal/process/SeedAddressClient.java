@@ -12,7 +12,7 @@ import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.raftify.RaftifyJoinTicket;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaits;
@@ -68,11 +68,11 @@ final class SeedAddressClient {
                 try {
                     replies.put(call.getKey(), call.getValue().join());
                 } catch (CompletionException e) {
-                    if (RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, e)) {
+                    if (RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, e)) {
                         // The node at this address does not know Coracle's calls, so it is a raftify node.
                         replies.put(call.getKey(), new byte[0]);
-                    } else if (RpcCalls.isOtherCluster(e)) {
-                        otherKind = RpcCalls.text(e);
+                    } else if (RpcClientUtils.isOtherCluster(e)) {
+                        otherKind = RpcClientUtils.text(e);
                     }
                 }
             }
@@ -99,8 +99,8 @@ final class SeedAddressClient {
                         addresses,
                         StaggeredFailoverCaller.STEP_NANOS,
                         address -> dialectAt(caller, address).whenComplete((dialect, error) -> {
-                            untrusted.addAndGet(error != null && RpcCalls.isUntrusted(error) ? 1 : 0);
-                            otherKinds.addAndGet(error != null && RpcCalls.isOtherCluster(error) ? 1 : 0);
+                            untrusted.addAndGet(error != null && RpcClientUtils.isUntrusted(error) ? 1 : 0);
+                            otherKinds.addAndGet(error != null && RpcClientUtils.isOtherCluster(error) ? 1 : 0);
                         }));
                 BlockingWaits.duringStart(world.threads(), reply, stopped);
                 try {
@@ -109,8 +109,8 @@ final class SeedAddressClient {
                     if (e.getCause() instanceof IllegalArgumentException invalid) {
                         throw invalid;
                     }
-                    lastError = RpcCalls.text(e);
-                    if (RpcCalls.isLinkageFailure(e)) {
+                    lastError = RpcClientUtils.text(e);
+                    if (RpcClientUtils.isLinkageFailure(e)) {
                         throw new IllegalStateException(lastError, e.getCause());
                     }
                 }
@@ -143,7 +143,7 @@ final class SeedAddressClient {
                                 .equals(ClusterIdentityFile.dialectText(Dialect.RAFT_RS))
                         ? Dialect.RAFT_RS
                         : Dialect.NATIVE)
-                .exceptionallyCompose(error -> RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)
+                .exceptionallyCompose(error -> RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)
                         ? CompletableFuture.completedFuture(Dialect.RAFT_RS)
                         : CompletableFuture.failedFuture(error));
     }

@@ -30,7 +30,7 @@ public final class AddressDiscovery {
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
     private final MembershipView view;
-    private final RaftifyFormat format;
+    private final RaftifyLibraryLogFormat format;
     private final LateBoundNetwork network;
     private final World.Worker worker;
     private final MemberTiming timing;
@@ -43,7 +43,7 @@ public final class AddressDiscovery {
             DataDirectory directory,
             MemberAddressTracker contacts,
             MembershipView view,
-            RaftifyFormat format,
+            RaftifyLibraryLogFormat format,
             LateBoundNetwork network,
             World.Worker worker,
             MemberTiming timing) {

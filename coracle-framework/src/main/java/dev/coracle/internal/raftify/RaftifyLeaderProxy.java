@@ -8,7 +8,7 @@ import dev.coracle.codec.raftify.ChangeConfigResponse;
 import dev.coracle.codec.raftify.ChangeConfigResultType;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.ResultCode;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
@@ -23,8 +23,8 @@ import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.ReserveIdTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.request.RequestTimer;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
@@ -66,9 +66,9 @@ public final class RaftifyLeaderProxy {
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
-    private final RaftifyFormat format;
+    private final RaftifyLibraryLogFormat format;
     private final long id;
     private final RaftServiceClient client;
 
@@ -77,9 +77,9 @@ public final class RaftifyLeaderProxy {
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             MemberAddressTracker contacts,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing,
-            RaftifyFormat format,
+            RaftifyLibraryLogFormat format,
             long id,
             RaftServiceClient client) {
         this.node = node;
@@ -136,7 +136,7 @@ public final class RaftifyLeaderProxy {
                 Math.max(0, deadlineNanos - timing.nanoTime()));
         var unused = client.sendMessage(new Message.Propose(node.id(), id, List.of(entry)), timeLeft(deadlineNanos))
                 .whenComplete((ack, error) -> {
-                    Failure failure = error == null ? null : RpcCalls.failure(error, id);
+                    Failure failure = error == null ? null : RpcClientUtils.failure(error, id);
                     if (failure != null && failure.certainty() != Failure.Certainty.UNKNOWN) {
                         failIfPending(context, reply, failure);
                     }
@@ -162,7 +162,7 @@ public final class RaftifyLeaderProxy {
                             response.reservedId(),
                             response.leaderId(),
                             addresses(response.peers()),
-                            ClusterKindMatcher.NONE));
+                            ApplicationKindCompatibility.NONE));
                 } catch (CodecException e) {
                     reply.failed(ReplyCallbacks.refused("the leader's ticket cannot be read: " + e.getMessage()));
                 }
@@ -351,7 +351,7 @@ public final class RaftifyLeaderProxy {
     private <A> void onResponse(CompletableFuture<A> call, Reply<?> reply, Consumer<A> next) {
         var unused = call.whenComplete((response, error) -> {
             if (error != null) {
-                reply.failed(RpcCalls.failure(error, id));
+                reply.failed(RpcClientUtils.failure(error, id));
             } else {
                 next.accept(response);
             }

@@ -6,7 +6,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -98,6 +98,6 @@ public final class RaftifyMembershipPolicy implements MembershipChangePolicy {
     public CompletableFuture<Boolean> storesOnlyAfterJoining(LeaderTaskContext local, long joiner) {
         String address = String.valueOf(local.contacts().addressOf(joiner));
         return local.call(address, CallKind.IDENTIFY, new byte[0], GroupAddressBook.TIMEOUT)
-                .handle((response, error) -> RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error));
+                .handle((response, error) -> RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error));
     }
 }

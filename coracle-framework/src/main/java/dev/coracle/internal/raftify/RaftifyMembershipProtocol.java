@@ -40,11 +40,11 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     private final MembershipRecorder recorder;
     private final AddressDiscovery discovery;
     private final MemberRemovalDetector removalDetector;
-    private final RaftifyForwarder forwarder;
+    private final RaftifyLeaderRequestForwarder forwarder;
     private final Caller caller;
     private final World.Worker worker;
     private final MemberTiming timing;
-    private final RaftifyFormat format;
+    private final RaftifyLibraryLogFormat format;
 
     public RaftifyMembershipProtocol(
             RaftNodeHolder node,
@@ -55,11 +55,11 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
             MembershipRecorder recorder,
             AddressDiscovery discovery,
             MemberRemovalDetector removalDetector,
-            RaftifyForwarder forwarder,
+            RaftifyLeaderRequestForwarder forwarder,
             Caller caller,
             World.Worker worker,
             MemberTiming timing,
-            RaftifyFormat format) {
+            RaftifyLibraryLogFormat format) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;

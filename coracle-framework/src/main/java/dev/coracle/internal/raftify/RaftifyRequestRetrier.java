@@ -10,7 +10,7 @@ import dev.coracle.codec.raftify.ChangeConfigResultType;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.codec.raftify.ResultCode;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
@@ -166,7 +166,7 @@ final class RaftifyRequestRetrier {
         private void onResponse(@Nullable A response, @Nullable Throwable error, int position) {
             String address = addresses.get(position);
             if (response == null) {
-                Throwable cause = error == null ? null : RpcCalls.cause(error);
+                Throwable cause = error == null ? null : RpcClientUtils.cause(error);
                 if (!anyResponse) {
                     lastError = cause == null ? address + ": no answer" : String.valueOf(cause.getMessage());
                 }

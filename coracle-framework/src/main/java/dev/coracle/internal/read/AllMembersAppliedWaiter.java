@@ -9,7 +9,7 @@ import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -69,13 +69,13 @@ final class AllMembersAppliedWaiter {
         for (Member other : others) {
             long leftNanos = Math.max(1, deadlineNanos - timing.nanoTime());
             byte[] request =
-                    RpcCalls.awaitAppliedRequest(other.id(), index, RetryingRequest.forwardedTimeout(leftNanos));
+                    RpcClientUtils.awaitAppliedRequest(other.id(), index, RetryingRequest.forwardedTimeout(leftNanos));
             try {
                 var unused = caller.call(
                                 other.address(), CallKind.AWAIT_APPLIED.number(), request, Duration.ofNanos(leftNanos))
                         .whenComplete((response, error) -> {
                             if (error != null) {
-                                fail(other, RpcCalls.failure(error, RawNode.NONE));
+                                fail(other, RpcClientUtils.failure(error, RawNode.NONE));
                             } else if (pending.decrementAndGet() == 0) {
                                 reply.done(VoidResult.DONE);
                             }

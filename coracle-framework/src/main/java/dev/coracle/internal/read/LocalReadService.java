@@ -9,7 +9,7 @@ import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.local.MembershipView;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.request.PendingRequestTracker;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -38,7 +38,7 @@ public final class LocalReadService<S> {
     private final PendingRequestTracker requests;
     private final MembershipView view;
     private final Caller caller;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
 
     public LocalReadService(
@@ -47,7 +47,7 @@ public final class LocalReadService<S> {
             PendingRequestTracker requests,
             MembershipView view,
             Caller caller,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.machine = machine;
         this.node = node;

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ContainerEncoding<C> extends TypeEncoding.Reference {
     private final Function<C, @Nullable Object[]> elements;
-    private final BiConsumer<@Nullable Object, ValueWriter> writer;
-    private final Function<ValueReader, @Nullable Object> reader;
+    private final BiConsumer<@Nullable Object, BinaryValueWriter> writer;
+    private final Function<BinaryValueReader, @Nullable Object> reader;
     private final Function<List<@Nullable Object>, C> collector;
     private final boolean sorted;
 
@@ -28,8 +28,8 @@ final class ContainerEncoding<C> extends TypeEncoding.Reference {
      */
     ContainerEncoding(
             Function<C, @Nullable Object[]> elements,
-            BiConsumer<@Nullable Object, ValueWriter> writer,
-            Function<ValueReader, @Nullable Object> reader,
+            BiConsumer<@Nullable Object, BinaryValueWriter> writer,
+            Function<BinaryValueReader, @Nullable Object> reader,
             Function<List<@Nullable Object>, C> collector,
             boolean sorted) {
         this.elements = elements;
@@ -41,7 +41,7 @@ final class ContainerEncoding<C> extends TypeEncoding.Reference {
 
     @Override
     @SuppressWarnings("unchecked") // The value was read from a record component of type C.
-    void writeValue(Object value, ValueWriter out) {
+    void writeValue(Object value, BinaryValueWriter out) {
         @Nullable Object[] all = elements.apply((C) value);
         out.size(all.length);
         int start = out.position();
@@ -58,7 +58,7 @@ final class ContainerEncoding<C> extends TypeEncoding.Reference {
     }
 
     @Override
-    Object readValue(int size, ValueReader in) {
+    Object readValue(int size, BinaryValueReader in) {
         // Do not presize the list, since the size comes from untrusted input.
         List<@Nullable Object> all = new ArrayList<>();
         for (int i = 0; i < size; i++) {

@@ -16,12 +16,12 @@ public final class EnumEncoding extends TypeEncoding.Reference {
     }
 
     @Override
-    void writeValue(Object value, ValueWriter out) {
+    void writeValue(Object value, BinaryValueWriter out) {
         out.text(((Enum<?>) value).name());
     }
 
     @Override
-    Object readValue(int size, ValueReader in) {
+    Object readValue(int size, BinaryValueReader in) {
         return constant(in.text(size));
     }
 

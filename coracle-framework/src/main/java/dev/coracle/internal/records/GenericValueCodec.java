@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("NullAway") // NullAway misses that the value type is nullable.
 public final class GenericValueCodec implements Codec<@Nullable Object> {
     /** The maximum nesting depth of values. Unlike the limit for records, this limit also counts containers. */
-    private static final int MAX_DEPTH = 4 * ValueWriter.MAX_DEPTH;
+    private static final int MAX_DEPTH = 4 * BinaryValueWriter.MAX_DEPTH;
 
     private static final Set<String> CONTAINERS = Set.of("array", "List", "Set", "Map", "Optional");
     private static final Set<String> COMPOSITES = Set.of(CodecSchema.RECORD, CodecSchema.SEALED, "Void");
@@ -47,7 +47,7 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
 
     @Override
     public @Nullable Object decode(byte[] bytes) {
-        ValueReader in = new ValueReader(bytes);
+        BinaryValueReader in = new BinaryValueReader(bytes);
         try {
             Object value = read(root, in, 0);
             TypeEncodingResolver.require(in.atEnd(), "more bytes follow its end");
@@ -58,7 +58,7 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
         }
     }
 
-    private @Nullable Object read(int index, ValueReader in, int depth) {
+    private @Nullable Object read(int index, BinaryValueReader in, int depth) {
         TypeEncodingResolver.require(depth <= MAX_DEPTH, "its values are nested too deeply");
         if (scalars[index] != null) {
             return scalars[index].read(in);
@@ -90,12 +90,12 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
 
     @Override
     public byte[] encode(@Nullable Object value) {
-        ValueWriter out = new ValueWriter();
+        BinaryValueWriter out = new BinaryValueWriter();
         write(root, value, out);
         return out.toByteArray();
     }
 
-    private void write(int index, @Nullable Object value, ValueWriter out) {
+    private void write(int index, @Nullable Object value, BinaryValueWriter out) {
         CodecSchema.Type type = types.get(index);
         if (scalars[index] != null) {
             scalars[index].write(value, out);
@@ -120,7 +120,7 @@ public final class GenericValueCodec implements Codec<@Nullable Object> {
         }
     }
 
-    private void writeElements(CodecSchema.Type type, List<?> values, ValueWriter out) {
+    private void writeElements(CodecSchema.Type type, List<?> values, BinaryValueWriter out) {
         int width = type.parts().size();
         int[] ends = new int[values.size() / width];
         out.size(ends.length);

@@ -36,7 +36,7 @@ final class JdkTypeEncodings {
         number(short.class, Short.class, (short) 0, (out, value) -> out.number(value), in ->
                 (short) in.number(Short.MIN_VALUE, Short.MAX_VALUE));
         number(int.class, Integer.class, 0, (out, value) -> out.number(value), JdkTypeEncodings::readInt);
-        number(long.class, Long.class, 0L, ValueWriter::number, in -> in.number(Long.MIN_VALUE, Long.MAX_VALUE));
+        number(long.class, Long.class, 0L, BinaryValueWriter::number, in -> in.number(Long.MIN_VALUE, Long.MAX_VALUE));
         number(char.class, Character.class, '\0', (out, value) -> out.number(value), in ->
                 (char) in.number(Character.MIN_VALUE, Character.MAX_VALUE));
         number(
@@ -58,8 +58,8 @@ final class JdkTypeEncodings {
                 (out, value) -> out.int64(Double.doubleToLongBits(value)),
                 in -> Double.longBitsToDouble(in.int64()));
 
-        TYPES.put(String.class, new TypeEncoding.Sized<>(ValueWriter::text, (size, in) -> in.text(size)));
-        TYPES.put(byte[].class, new TypeEncoding.Sized<>(ValueWriter::bytes, (size, in) -> in.raw(size)));
+        TYPES.put(String.class, new TypeEncoding.Sized<>(BinaryValueWriter::text, (size, in) -> in.text(size)));
+        TYPES.put(byte[].class, new TypeEncoding.Sized<>(BinaryValueWriter::bytes, (size, in) -> in.raw(size)));
         TYPES.put(
                 BigInteger.class,
                 new TypeEncoding.Sized<BigInteger>(
@@ -161,7 +161,8 @@ final class JdkTypeEncodings {
         throw new IllegalArgumentException("the type " + name + " is not known here: update this node");
     }
 
-    private static <T> void fixed(Class<T> type, BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
+    private static <T> void fixed(
+            Class<T> type, BiConsumer<BinaryValueWriter, T> writer, Function<BinaryValueReader, T> reader) {
         TYPES.put(type, TypeEncoding.Sized.fixed(writer, reader));
     }
 
@@ -176,48 +177,48 @@ final class JdkTypeEncodings {
             Class<T> primitive,
             Class<T> box,
             T initial,
-            BiConsumer<ValueWriter, T> writer,
-            Function<ValueReader, T> reader) {
+            BiConsumer<BinaryValueWriter, T> writer,
+            Function<BinaryValueReader, T> reader) {
         TYPES.put(primitive, new TypeEncoding.Primitive<>(initial, writer, reader));
         TYPES.put(box, TypeEncoding.Sized.fixed(writer, reader));
     }
 
-    private static long nanos(ValueReader in) {
+    private static long nanos(BinaryValueReader in) {
         return in.number(0, 999_999_999);
     }
 
-    private static void writeInts(ValueWriter out, int... values) {
+    private static void writeInts(BinaryValueWriter out, int... values) {
         for (int value : values) {
             out.number(value);
         }
     }
 
-    private static int readInt(ValueReader in) {
+    private static int readInt(BinaryValueReader in) {
         return (int) in.number(Integer.MIN_VALUE, Integer.MAX_VALUE);
     }
 
-    private static void writeTime(ValueWriter out, LocalTime time) {
+    private static void writeTime(BinaryValueWriter out, LocalTime time) {
         out.number(time.toNanoOfDay());
     }
 
-    private static LocalTime readTime(ValueReader in) {
+    private static LocalTime readTime(BinaryValueReader in) {
         return LocalTime.ofNanoOfDay(in.number(0, Long.MAX_VALUE));
     }
 
-    private static void writeDateTime(ValueWriter out, LocalDateTime time) {
+    private static void writeDateTime(BinaryValueWriter out, LocalDateTime time) {
         out.number(time.toLocalDate().toEpochDay());
         writeTime(out, time.toLocalTime());
     }
 
-    private static LocalDateTime readDateTime(ValueReader in) {
+    private static LocalDateTime readDateTime(BinaryValueReader in) {
         return LocalDate.ofEpochDay(in.number(Long.MIN_VALUE, Long.MAX_VALUE)).atTime(readTime(in));
     }
 
-    private static void writeOffset(ValueWriter out, ZoneOffset offset) {
+    private static void writeOffset(BinaryValueWriter out, ZoneOffset offset) {
         out.number(offset.getTotalSeconds());
     }
 
-    private static ZoneOffset readOffset(ValueReader in) {
+    private static ZoneOffset readOffset(BinaryValueReader in) {
         return ZoneOffset.ofTotalSeconds(readInt(in));
     }
 }

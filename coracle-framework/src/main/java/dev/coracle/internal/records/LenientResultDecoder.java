@@ -53,7 +53,7 @@ public final class LenientResultDecoder {
      */
     public static boolean needsShape(Throwable failure) {
         Throwable cause = failure;
-        for (int depth = 0; cause != null && depth <= 2 * ValueWriter.MAX_DEPTH; depth++) {
+        for (int depth = 0; cause != null && depth <= 2 * BinaryValueWriter.MAX_DEPTH; depth++) {
             if (cause instanceof UnknownComponentsException) {
                 return true;
             }

@@ -24,7 +24,7 @@ public final class ListCodec<T extends @Nullable Object>
 
     @Override
     public byte[] encode(List<T> values) {
-        ValueWriter out = new ValueWriter();
+        BinaryValueWriter out = new BinaryValueWriter();
         values.forEach(value -> out.bytes(element.encode(value)));
         return out.toByteArray();
     }
@@ -40,7 +40,7 @@ public final class ListCodec<T extends @Nullable Object>
     }
 
     private List<T> read(byte[] bytes, Codec<T> decoder) {
-        ValueReader in = new ValueReader(bytes);
+        BinaryValueReader in = new BinaryValueReader(bytes);
         List<T> values = new ArrayList<>();
         while (!in.atEnd()) {
             values.add(decoder.decode(in.bytes()));

@@ -61,7 +61,7 @@ public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForRes
 
     @Override
     public byte[] encode(T value) {
-        ValueWriter out = new ValueWriter();
+        BinaryValueWriter out = new BinaryValueWriter();
         values.write(Objects.requireNonNull(value, type.getSimpleName()), out);
         return out.toByteArray();
     }
@@ -77,7 +77,7 @@ public final class RecordCodec<T> implements Codec.Plain<T>, Codec.LenientForRes
     }
 
     private T read(byte[] bytes, boolean lenient) {
-        ValueReader in = new ValueReader(bytes);
+        BinaryValueReader in = new BinaryValueReader(bytes);
         in.mayIgnoreRest = lenient;
         Object value;
         try {

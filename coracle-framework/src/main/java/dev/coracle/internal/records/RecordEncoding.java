@@ -72,7 +72,7 @@ final class RecordEncoding extends TypeEncoding.Reference {
     }
 
     @Override
-    void writeValue(Object value, ValueWriter out) {
+    void writeValue(Object value, BinaryValueWriter out) {
         @Nullable Object[] values = new Object[types.length];
         for (int i = 0; i < types.length; i++) {
             values[i] = call(accessors[i], value);
@@ -94,7 +94,7 @@ final class RecordEncoding extends TypeEncoding.Reference {
     }
 
     @Override
-    Object readValue(int size, ValueReader in) {
+    Object readValue(int size, BinaryValueReader in) {
         boolean mayIgnoreRest = in.mayIgnoreRest;
         if (size > types.length && !mayIgnoreRest) {
             throw new LenientResultDecoder.UnknownComponentsException(type.getSimpleName() + ": the bytes have " + size

@@ -34,7 +34,7 @@ final class SealedInterfaceEncoding extends TypeEncoding.Reference {
     }
 
     @Override
-    void writeValue(Object value, ValueWriter out) {
+    void writeValue(Object value, BinaryValueWriter out) {
         Permitted permitted =
                 byClass.get(value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass());
         if (permitted == null) {
@@ -46,7 +46,7 @@ final class SealedInterfaceEncoding extends TypeEncoding.Reference {
     }
 
     @Override
-    Object readValue(int size, ValueReader in) {
+    Object readValue(int size, BinaryValueReader in) {
         String name = in.text(size);
         Permitted permitted = byName.get(name);
         if (permitted == null) {

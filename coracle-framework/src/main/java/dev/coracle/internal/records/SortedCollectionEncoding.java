@@ -17,7 +17,7 @@ final class SortedCollectionEncoding extends TypeEncoding {
     }
 
     @Override
-    void write(@Nullable Object value, ValueWriter out) {
+    void write(@Nullable Object value, BinaryValueWriter out) {
         TypeEncodingResolver.require(
                 hasNaturalOrder(value), "its comparator cannot be encoded; use the natural order, or a List");
         container.write(value, out);
@@ -25,7 +25,7 @@ final class SortedCollectionEncoding extends TypeEncoding {
 
     @Override
     @Nullable
-    Object read(ValueReader in) {
+    Object read(BinaryValueReader in) {
         return container.read(in);
     }
 

@@ -30,7 +30,7 @@ public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
 
     @Override
     public byte[] encode(@Nullable Object value) {
-        ValueWriter out = new ValueWriter();
+        BinaryValueWriter out = new BinaryValueWriter();
         values.write(value, out);
         return out.toByteArray();
     }
@@ -57,7 +57,7 @@ public final class TypeCodec implements Codec.Shaped<@Nullable Object> {
     }
 
     private @Nullable Object read(byte[] bytes, boolean lenient) {
-        ValueReader in = new ValueReader(bytes);
+        BinaryValueReader in = new BinaryValueReader(bytes);
         in.mayIgnoreRest = lenient;
         try {
             Object value = values.read(in);

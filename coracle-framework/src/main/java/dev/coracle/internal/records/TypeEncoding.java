@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The encoding of one Java type in a {@link RecordCodec}. */
 abstract class TypeEncoding {
-    abstract void write(@Nullable Object value, ValueWriter out);
+    abstract void write(@Nullable Object value, BinaryValueWriter out);
 
     /**
      * Reads one value.
      *
      * @throws RuntimeException if the bytes are invalid
      */
-    abstract @Nullable Object read(ValueReader in);
+    abstract @Nullable Object read(BinaryValueReader in);
 
     /**
      * Returns the value for a component that is missing from the input, such as one that was added after the input was
@@ -28,11 +28,11 @@ abstract class TypeEncoding {
 
     /** The encoding of a primitive type, which has no size prefix. */
     static final class Primitive<T> extends TypeEncoding {
-        private final BiConsumer<ValueWriter, T> writer;
-        private final Function<ValueReader, T> reader;
+        private final BiConsumer<BinaryValueWriter, T> writer;
+        private final Function<BinaryValueReader, T> reader;
         private final T defaultValue;
 
-        Primitive(T defaultValue, BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
+        Primitive(T defaultValue, BiConsumer<BinaryValueWriter, T> writer, Function<BinaryValueReader, T> reader) {
             this.writer = writer;
             this.reader = reader;
             this.defaultValue = defaultValue;
@@ -40,12 +40,12 @@ abstract class TypeEncoding {
 
         @Override
         @SuppressWarnings("unchecked") // The cast is safe: the value was read from a record component of type T.
-        void write(@Nullable Object value, ValueWriter out) {
+        void write(@Nullable Object value, BinaryValueWriter out) {
             writer.accept(out, (T) value);
         }
 
         @Override
-        T read(ValueReader in) {
+        T read(BinaryValueReader in) {
             return reader.apply(in);
         }
 
@@ -55,16 +55,16 @@ abstract class TypeEncoding {
         }
     }
 
-    /** The encoding of a nullable type. Each value starts with a {@link ValueWriter#size size}. */
+    /** The encoding of a nullable type. Each value starts with a {@link BinaryValueWriter#size size}. */
     abstract static class Reference extends TypeEncoding {
         /** Writes a value, including its size. */
-        abstract void writeValue(Object value, ValueWriter out);
+        abstract void writeValue(Object value, BinaryValueWriter out);
 
         /** Reads a non-null value whose size prefix has already been read. */
-        abstract Object readValue(int size, ValueReader in);
+        abstract Object readValue(int size, BinaryValueReader in);
 
         @Override
-        final void write(@Nullable Object value, ValueWriter out) {
+        final void write(@Nullable Object value, BinaryValueWriter out) {
             if (value == null) {
                 out.size(-1);
             } else {
@@ -73,7 +73,7 @@ abstract class TypeEncoding {
         }
 
         @Override
-        final @Nullable Object read(ValueReader in) {
+        final @Nullable Object read(BinaryValueReader in) {
             int size = in.size();
             return size < 0 ? null : readValue(size, in);
         }
@@ -89,13 +89,13 @@ abstract class TypeEncoding {
     static final class Sized<T> extends Reference {
         /** Reads a value whose size prefix has already been read. */
         interface Reader<T> {
-            T read(int size, ValueReader in);
+            T read(int size, BinaryValueReader in);
         }
 
-        private final BiConsumer<ValueWriter, T> writer;
+        private final BiConsumer<BinaryValueWriter, T> writer;
         private final Reader<T> reader;
 
-        Sized(BiConsumer<ValueWriter, T> writer, Reader<T> reader) {
+        Sized(BiConsumer<BinaryValueWriter, T> writer, Reader<T> reader) {
             this.writer = writer;
             this.reader = reader;
         }
@@ -104,7 +104,7 @@ abstract class TypeEncoding {
          * Returns the encoding of a type whose reader needs no size to find the end of a value. The size prefix is
          * still written, but is always 0.
          */
-        static <T> Sized<T> fixed(BiConsumer<ValueWriter, T> writer, Function<ValueReader, T> reader) {
+        static <T> Sized<T> fixed(BiConsumer<BinaryValueWriter, T> writer, Function<BinaryValueReader, T> reader) {
             return new Sized<>(
                     (out, value) -> {
                         out.size(0);
@@ -118,12 +118,12 @@ abstract class TypeEncoding {
 
         @Override
         @SuppressWarnings("unchecked") // The cast is safe: the value was read from a record component of type T.
-        void writeValue(Object value, ValueWriter out) {
+        void writeValue(Object value, BinaryValueWriter out) {
             writer.accept(out, (T) value);
         }
 
         @Override
-        Object readValue(int size, ValueReader in) {
+        Object readValue(int size, BinaryValueReader in) {
             return reader.read(size, in);
         }
     }

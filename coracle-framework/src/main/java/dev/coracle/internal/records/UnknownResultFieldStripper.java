@@ -14,7 +14,7 @@ final class UnknownResultFieldStripper {
      * The maximum nesting depth of values. This is higher than the limit on nested records, because it also counts the
      * lists, sets and maps between the records.
      */
-    private static final int MAX_DEPTH = 4 * ValueWriter.MAX_DEPTH;
+    private static final int MAX_DEPTH = 4 * BinaryValueWriter.MAX_DEPTH;
 
     private final CodecSchema written;
     private final CodecSchema known;
@@ -41,8 +41,8 @@ final class UnknownResultFieldStripper {
     }
 
     private byte[] trim(byte[] bytes, CodecSchema.Part from, CodecSchema.@Nullable Part to) {
-        ValueReader in = new ValueReader(bytes);
-        ValueWriter out = new ValueWriter();
+        BinaryValueReader in = new BinaryValueReader(bytes);
+        BinaryValueWriter out = new BinaryValueWriter();
         copy(from, to, in, out);
         TypeEncodingResolver.require(in.atEnd(), "more bytes follow its end");
         return out.toByteArray();
@@ -53,7 +53,8 @@ final class UnknownResultFieldStripper {
      *
      * @param to the reader's type for the value, or null if the reader does not know the value
      */
-    private void copy(CodecSchema.Part from, CodecSchema.@Nullable Part to, ValueReader in, ValueWriter out) {
+    private void copy(
+            CodecSchema.Part from, CodecSchema.@Nullable Part to, BinaryValueReader in, BinaryValueWriter out) {
         TypeEncodingResolver.require(++depth <= MAX_DEPTH, "its values are nested too deeply");
         CodecSchema.Type type = written.types().get(from.type());
         List<CodecSchema.Part> parts = type.parts();
@@ -79,7 +80,7 @@ final class UnknownResultFieldStripper {
                             required(parts, i),
                             optional(knownParts, i),
                             in,
-                            i < knownParts.size() ? out : new ValueWriter());
+                            i < knownParts.size() ? out : new BinaryValueWriter());
                 }
             }
             case CodecSchema.SEALED -> {
@@ -106,7 +107,7 @@ final class UnknownResultFieldStripper {
         depth--;
     }
 
-    private @Nullable Object copyPlain(String kind, ValueReader in, ValueWriter out) {
+    private @Nullable Object copyPlain(String kind, BinaryValueReader in, BinaryValueWriter out) {
         TypeEncoding type = plainTypes.computeIfAbsent(kind, JdkTypeEncodings::named);
         Object value = type.read(in);
         type.write(value, out);

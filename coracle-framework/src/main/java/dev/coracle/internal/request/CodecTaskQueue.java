@@ -40,7 +40,7 @@ public final class CodecTaskQueue {
     }
 
     private final Executor executor;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean draining = new AtomicBoolean();
     private final AtomicBoolean watched = new AtomicBoolean();
@@ -49,7 +49,7 @@ public final class CodecTaskQueue {
     /** The task that is currently running, or null. */
     private volatile @Nullable Task running;
 
-    public CodecTaskQueue(Executor executor, RequestTimer timer) {
+    public CodecTaskQueue(Executor executor, RetryAndDeadlineScheduler timer) {
         this.executor = executor;
         this.timer = timer;
     }

@@ -30,13 +30,13 @@ public record LeaderTaskContext(
         MembershipChangePolicy rules,
         NewMemberCompatibilityCheck newcomers,
         CommandAdmissionGate commands,
-        @Nullable LeaderBackgroundWork ownWork,
+        @Nullable PausableLeaderActivity ownWork,
         GroupMemberIdentity identity,
         Caller caller,
         GroupAddressBook contacts,
         PendingLearnerPromotions joiners,
         Clock clock,
-        RequestTimer timer,
+        RetryAndDeadlineScheduler timer,
         long electionNanos) {
     private static final String REPLICATING = "StateReplicate";
 
@@ -137,7 +137,7 @@ public record LeaderTaskContext(
      * election timeout for the work in progress to finish.
      */
     public void transferTo(long target, long deadlineNanos, Reply<Long> reply) {
-        LeaderBackgroundWork work = ownWork;
+        PausableLeaderActivity work = ownWork;
         if (work == null || target == node.id()) {
             node.transferLeadership(target, deadlineNanos, reply);
             return;

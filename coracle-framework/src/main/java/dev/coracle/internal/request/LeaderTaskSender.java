@@ -1,7 +1,7 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -10,7 +10,7 @@ public final class LeaderTaskSender {
     private LeaderTaskSender() {}
 
     /**
-     * Sends a task once, and reports all errors through the future, like {@link RpcCalls#send}.
+     * Sends a task once, and reports all errors through the future, like {@link RpcClientUtils#send}.
      *
      * @param relayed whether a follower should forward the task to the leader
      * @param leftNanos how long the sender waits for the response
@@ -35,12 +35,12 @@ public final class LeaderTaskSender {
             Caller caller, long clusterId, String address, LeaderTask<?> task, byte[] request, long leftNanos) {
         Duration timeout = Duration.ofNanos(leftNanos);
         if (!task.isBundled()) {
-            return RpcCalls.send(caller, clusterId, address, task.kind(), request, timeout);
+            return RpcClientUtils.send(caller, clusterId, address, task.kind(), request, timeout);
         }
         try {
             return caller.callInBundle(clusterId, address, task.kind().number(), request, timeout);
         } catch (IllegalArgumentException e) {
-            return RpcCalls.invalidAddress(address, e);
+            return RpcClientUtils.invalidAddress(address, e);
         }
     }
 }

@@ -2,7 +2,7 @@ package dev.coracle.internal.request;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class MemberRequestRouter extends LeaderRequestRouter {
     private final RaftNodeHolder node;
     private final Supplier<@Nullable LeaderTaskContext> context;
-    private final ThirdPartyLeaderForwarder foreign;
-    private final RequestTimer timer;
+    private final NonCoracleLeaderRequestForwarder foreign;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
     private final Executor codecs;
     private final ResultDecoder results;
@@ -26,8 +26,8 @@ public final class MemberRequestRouter extends LeaderRequestRouter {
     public MemberRequestRouter(
             RaftNodeHolder node,
             Supplier<@Nullable LeaderTaskContext> context,
-            ThirdPartyLeaderForwarder foreign,
-            RequestTimer timer,
+            NonCoracleLeaderRequestForwarder foreign,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing,
             Executor codecs,
             ResultDecoder results) {
@@ -103,7 +103,7 @@ public final class MemberRequestRouter extends LeaderRequestRouter {
                     new Failure(Failure.Kind.NO_LEADER, leader, MemberIds.nameOf(node.id()) + " knows no leader")));
         }
         return LeaderTaskSender.send(local.caller(), 0, address, task, false, leftNanos)
-                .exceptionally(error -> LeaderTaskCodec.failure(RpcCalls.leaderFailure(error, leader)));
+                .exceptionally(error -> LeaderTaskCodec.failure(RpcClientUtils.leaderFailure(error, leader)));
     }
 
     private <T extends @Nullable Object> void forward(
@@ -132,7 +132,7 @@ public final class MemberRequestRouter extends LeaderRequestRouter {
                 if (foreign.recognize(error, address)) {
                     attempt.begin();
                 } else {
-                    attempt.failed(RpcCalls.leaderFailure(error, leader));
+                    attempt.failed(RpcClientUtils.leaderFailure(error, leader));
                 }
             }
         }.expect(sent);

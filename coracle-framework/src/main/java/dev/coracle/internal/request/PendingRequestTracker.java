@@ -32,7 +32,7 @@ public final class PendingRequestTracker {
     /** Timeouts are capped at this value, so that deadline arithmetic cannot overflow. */
     public static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
-    private final RequestSubmitterContext origin;
+    private final RequestOrigin origin;
     private final long maxPendingBytes;
     private final ByteBudget.Share share;
     private final Duration timeout;
@@ -43,7 +43,7 @@ public final class PendingRequestTracker {
 
     private final AtomicLong pendingBytes = new AtomicLong();
 
-    public PendingRequestTracker(RequestSubmitterContext origin, long maxPendingBytes, Duration timeout) {
+    public PendingRequestTracker(RequestOrigin origin, long maxPendingBytes, Duration timeout) {
         this(origin, maxPendingBytes, ByteBudget.Share.UNLIMITED, timeout, RequestTraceFactory.NONE);
     }
 
@@ -52,7 +52,7 @@ public final class PendingRequestTracker {
      * a shared memory budget.
      */
     public PendingRequestTracker(
-            RequestSubmitterContext origin,
+            RequestOrigin origin,
             long maxPendingBytes,
             ByteBudget.Share share,
             Duration timeout,

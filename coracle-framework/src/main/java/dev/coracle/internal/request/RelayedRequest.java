@@ -6,7 +6,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
@@ -99,7 +99,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
                             worker,
                             order,
                             StaggeredFailoverCaller.STEP_NANOS,
-                            address -> RpcCalls.send(
+                            address -> RpcClientUtils.send(
                                             caller,
                                             0,
                                             address,
@@ -129,7 +129,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
     private void onReply(byte @Nullable [] reply, @Nullable Throwable error, String address) {
         if (reply == null) {
             Throwable cause = error == null ? new IllegalStateException("no answer") : error;
-            Failure failure = RpcCalls.failure(cause, RawNode.NONE);
+            Failure failure = RpcClientUtils.failure(cause, RawNode.NONE);
             retry(anyReplied && failure.certainty() != Failure.Certainty.NOT_DONE ? lastFailure : failure, address);
             return;
         }

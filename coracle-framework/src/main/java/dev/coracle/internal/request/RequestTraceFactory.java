@@ -3,7 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.Member;
 import dev.coracle.RequestObserver;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -45,7 +45,7 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
          * {@code origin} currently knows. This is the case for local reads, and for commands that were waiting for an
          * election.
          */
-        void end(String outcome, RequestSubmitterContext origin) {
+        void end(String outcome, RequestOrigin origin) {
             Member known = hasLeader ? null : origin.leader(RawNode.NONE);
             if (known != null) {
                 onLeader(known.id());
@@ -65,7 +65,7 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
         if (observer == null) {
             return null;
         }
-        String target = group.isEmpty() ? ClusterKindMatcher.APPLICATION : group;
+        String target = group.isEmpty() ? ApplicationKindCompatibility.APPLICATION : group;
         RequestObserver.Trace trace = request instanceof DecidingStateMachine.Named named
                 ? observer.onStart(kind, target, named.className())
                 : observer.onStart(kind, target);

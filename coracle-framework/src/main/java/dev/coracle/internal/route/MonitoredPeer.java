@@ -2,7 +2,7 @@ package dev.coracle.internal.route;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.transport.grpc.CallException;
 import java.util.Comparator;
@@ -158,7 +158,7 @@ public final class MonitoredPeer {
      * the call, and say nothing about the peer.
      */
     void onFailedCall(Throwable error) {
-        if (RpcCalls.isUntrusted(error) || RpcCalls.foundNoConnection(error)) {
+        if (RpcClientUtils.isUntrusted(error) || RpcClientUtils.foundNoConnection(error)) {
             repliedSinceTick = false;
             markDown();
         }
@@ -175,7 +175,7 @@ public final class MonitoredPeer {
         // An OVERLOADED error normally comes from the peer, and so proves that the peer is alive. But if calls are
         // overdue, they may have exhausted this process's own limit on pending calls, which causes the same error
         // locally.
-        if (!hasOverdueTries && RpcCalls.is(CallException.Kind.OVERLOADED, error)) {
+        if (!hasOverdueTries && RpcClientUtils.is(CallException.Kind.OVERLOADED, error)) {
             markAlive();
         }
         onFailedCall(error);

@@ -1,7 +1,7 @@
 package dev.coracle.internal.route;
 
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 
 /**
@@ -44,6 +44,6 @@ public interface RequestDestination {
     default void onRefusal(Failure failure) {}
 
     default Failure failureOf(Throwable error) {
-        return RpcCalls.leaderFailure(error, leader());
+        return RpcClientUtils.leaderFailure(error, leader());
     }
 }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.route;
 
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
@@ -35,7 +35,11 @@ public record RequestSenderContext(
      * node has stopped.
      */
     public static RequestSenderContext of(
-            RaftNodeHolder node, RequestTimer timer, MemberTiming timing, boolean repeatsLostQueries, Executor codecs) {
+            RaftNodeHolder node,
+            RetryAndDeadlineScheduler timer,
+            MemberTiming timing,
+            boolean repeatsLostQueries,
+            Executor codecs) {
         return new RequestSenderContext(
                 timing.clock(),
                 2 * timing.electionNanos(),

@@ -2,7 +2,7 @@ package dev.coracle.internal.route;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +48,7 @@ public final class TargetMember {
             return;
         }
         nextAskNanos = nowNanos + 2 * ASK_TIMEOUT.toNanos();
-        var unused = RpcCalls.members(caller, clusterId, peer.address, ASK_TIMEOUT)
+        var unused = RpcClientUtils.members(caller, clusterId, peer.address, ASK_TIMEOUT)
                 .whenComplete((list, error) -> sender.timer().schedule(() -> onAnswer(list, error, nowNanos), 0));
     }
 

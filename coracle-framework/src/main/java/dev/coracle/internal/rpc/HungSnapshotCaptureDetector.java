@@ -64,7 +64,7 @@ public final class HungSnapshotCaptureDetector {
 
     private void look(List<Member> suspects, int pausesLeft, CompletableFuture<Optional<Member>> found) {
         List<CompletableFuture<Optional<Member>>> replies = suspects.stream()
-                .map(member -> RpcCalls.members(caller, clusterId, member.address(), callTimeout)
+                .map(member -> RpcClientUtils.members(caller, clusterId, member.address(), callTimeout)
                         .handle((list, error) -> Optional.of(member).filter(asked -> error == null && list.pinning())))
                 .toList();
         var unused = CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))

@@ -1,7 +1,7 @@
 package dev.coracle.internal.rpc;
 
 import dev.coracle.Member;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -93,7 +93,7 @@ public record MemberList(
                 members,
                 cluster,
                 wrapsResults,
-                more ? in.text("kind") : ClusterKindMatcher.NONE,
+                more ? in.text("kind") : ApplicationKindCompatibility.NONE,
                 more ? in.int64("term") : 0,
                 more ? in.int64("slowQuery") : 0,
                 more && in.bool("pinning"));

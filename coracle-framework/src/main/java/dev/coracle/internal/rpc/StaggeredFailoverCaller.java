@@ -65,7 +65,7 @@ public final class StaggeredFailoverCaller<T> {
                                 result.complete(value);
                                 return;
                             }
-                            failure = RpcCalls.moreTelling(failure, error);
+                            failure = RpcClientUtils.moreTelling(failure, error);
                             if (++failed == addresses.size()) {
                                 result.completeExceptionally(failure);
                             } else {

@@ -12,7 +12,7 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.node.StorageObserver;
 import dev.coracle.transport.grpc.GrpcTransportConfig;
 import io.grpc.ChannelCredentials;
@@ -136,10 +136,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public String clusterName = "default";
 
     /**
-     * The kind of application that the member runs; see {@link ClusterKindMatcher}. If the data directory records a more
+     * The kind of application that the member runs; see {@link ApplicationKindCompatibility}. If the data directory records a more
      * specific kind that includes the application's name, that kind replaces this value at startup.
      */
-    public String kind = ClusterKindMatcher.APPLICATION;
+    public String kind = ApplicationKindCompatibility.APPLICATION;
 
     /** The name of a hosted replica's group. Empty for a standalone member and for a host's root group. */
     public String group = "";
@@ -200,7 +200,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
      */
     public long ignoreCluster;
 
-    public List<ClusterLogEntryId> skippedEntries = List.of();
+    public List<LogEntryToSkip> skippedEntries = List.of();
 
     public StorageObserver storageObserver = StorageObserver.NONE;
     public @Nullable RequestObserver requestObserver;
@@ -212,7 +212,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public @Nullable Executor callbackExecutor;
 
     /** The event publishers, by topic name. Immutable, since copies of the settings share the map. */
-    public Map<String, TopicPublisher<?>> publishers = Map.of();
+    public Map<String, PublisherRegistration<?>> publishers = Map.of();
 
     /** The first application version that uses effects, or 0 if the application has always used them. */
     public int effectsSince;
@@ -322,7 +322,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
 
     /** Returns whether these are the settings of a host's root group. */
     public boolean isHost() {
-        return kind.equals(ClusterKindMatcher.HOST);
+        return kind.equals(ApplicationKindCompatibility.HOST);
     }
 
     /** Returns whether the state machine keeps its state on disk. */

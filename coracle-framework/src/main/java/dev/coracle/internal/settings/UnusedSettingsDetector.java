@@ -1,6 +1,6 @@
 package dev.coracle.internal.settings;
 
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +31,7 @@ public final class UnusedSettingsDetector {
         if (replica.replicas > 0) {
             hasReplicas = true;
         }
-        if (replica.keepKeys.equals(host.keepKeys) && !replica.kind.equals(ClusterKindMatcher.STORE)) {
+        if (replica.keepKeys.equals(host.keepKeys) && !replica.kind.equals(ApplicationKindCompatibility.STORE)) {
             takesKeepKeys = true;
         }
         return replica;
@@ -64,13 +64,13 @@ public final class UnusedSettingsDetector {
         if (member.id != 0 && member.mode instanceof MemberConfiguration.Mode.Join) {
             found.add(warning(member, "id", "with " + member.name("join") + ", the cluster assigns the id"));
         }
-        if (member.kind.equals(ClusterKindMatcher.STORE) && member.keepKeysGiven) {
+        if (member.kind.equals(ApplicationKindCompatibility.STORE) && member.keepKeysGiven) {
             found.add(warning(member, "keepKeys", "a store's commands have no request keys"));
         }
-        if (member.kind.equals(ClusterKindMatcher.STORE) && member.maxEffectBytes != 0) {
+        if (member.kind.equals(ApplicationKindCompatibility.STORE) && member.maxEffectBytes != 0) {
             found.add(warning(member, "maxEffectBytes", "a store's commands have no effects"));
         }
-        if (member.kind.equals(ClusterKindMatcher.STORE)) {
+        if (member.kind.equals(ApplicationKindCompatibility.STORE)) {
             found.addAll(member.storeOverrides.warnings());
         }
         return found;

@@ -106,7 +106,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     private final SkippedLogEntryTracker skips;
     private final SnapshotRestoreProgress restoreProgress = new SnapshotRestoreProgress();
     private final RunningCommandTracker tracker = new RunningCommandTracker();
-    private final ClusterKindDetector replayedKind = new ClusterKindDetector();
+    private final ApplicationKindDetector replayedKind = new ApplicationKindDetector();
     private final @Nullable EntryFormatter<C> formatter;
     private final @Nullable Supplier<String> stateText;
     private final LogFormat format;
@@ -118,7 +118,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     private volatile Membership membership = Membership.NONE;
     private Consumer<Membership> onMembership = members -> {};
     private final SnapshotCaptureLock pinPermit = new SnapshotCaptureLock();
-    private final SnapshotExceptionGuard guard = new SnapshotExceptionGuard();
+    private final SnapshotExceptionTranslator guard = new SnapshotExceptionTranslator();
     private MarkListener marks = (index, nonce) -> {};
     private Consumer<ClientSessionTable> onSessions = changed -> {};
     private long lastSkippedIndex;
@@ -184,7 +184,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         return tracker.isDeciding() ? "running a command that is not in the log" : null;
     }
 
-    public ClusterKindDetector replayedKind() {
+    public ApplicationKindDetector replayedKind() {
         return replayedKind;
     }
 
@@ -204,7 +204,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         onSessions = listener;
     }
 
-    public SnapshotExceptionGuard snapshotGuard() {
+    public SnapshotExceptionTranslator snapshotGuard() {
         return guard;
     }
 
@@ -267,7 +267,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         boolean uncertain = sessions.isExpiryUncertain();
         long sessionBytes = sessions.bytes();
         EntryInfo entry = format.entryInfo(index, context);
-        if (SkippedEntryFlag.isIn(context) && format instanceof NativeLogFormat) {
+        if (SkippedEntryFlag.isIn(context) && format instanceof CoracleLogFormat) {
             skips.inherit(index);
         }
         effects.onEntry(term);

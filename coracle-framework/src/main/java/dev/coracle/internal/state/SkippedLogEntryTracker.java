@@ -2,7 +2,7 @@ package dev.coracle.internal.state;
 
 import dev.coracle.StartException;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.settings.ClusterLogEntryId;
+import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import java.util.List;
@@ -41,14 +41,14 @@ public final class SkippedLogEntryTracker {
      *
      * @throws StartException if the entry's cluster ID differs from {@code clusterId}
      */
-    public void add(String setting, ClusterLogEntryId entry, long clusterId) throws StartException {
+    public void add(String setting, LogEntryToSkip entry, long clusterId) throws StartException {
         if (entry.clusterId() != clusterId) {
             throw new StartException(
                     StartException.Kind.CONTRADICTION,
                     setting + ": \"" + entry + "\" must name this member's cluster, " + Long.toHexString(clusterId)
                             + ". Remove it; or, if this cluster was restored or recovered from data of that one"
                             + " that includes the entry, change it to \""
-                            + new ClusterLogEntryId(clusterId, entry.index()) + "\"");
+                            + new LogEntryToSkip(clusterId, entry.index()) + "\"");
         }
         cluster = clusterId;
         pending.add(entry.index());
@@ -74,7 +74,7 @@ public final class SkippedLogEntryTracker {
         log.warn(
                 "the command of entry {} is skipped, as configured ({})",
                 index,
-                cluster == 0 ? "on the member that this log comes from" : new ClusterLogEntryId(cluster, index));
+                cluster == 0 ? "on the member that this log comes from" : new LogEntryToSkip(cluster, index));
         return true;
     }
 

@@ -14,7 +14,7 @@ import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,11 +70,11 @@ public final class HostStatusRpc {
         }
     }
 
-    /** Requests a host's status. See {@link RpcCalls#send} for the meaning of the cluster ID. */
+    /** Requests a host's status. See {@link RpcClientUtils#send} for the meaning of the cluster ID. */
     public static CompletableFuture<Content> ask(
             Caller caller, long clusterId, long host, String address, Duration timeout) {
-        return RpcCalls.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
-                .thenApply(RpcCalls.decoding(address, HostStatusRpc::decode))
+        return RpcClientUtils.send(caller, clusterId, address, CallKind.HOST_STATUS, new byte[0], timeout)
+                .thenApply(RpcClientUtils.decoding(address, HostStatusRpc::decode))
                 .thenCompose(reply -> reply.id == host
                         ? CompletableFuture.completedFuture(reply)
                         : CompletableFuture.failedFuture(

@@ -6,7 +6,7 @@ import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
@@ -18,14 +18,14 @@ public final class MemberReportCollector {
     private final MemberStatusProvider localStatus;
     private final Caller caller;
     private final World.Worker worker;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
 
     public MemberReportCollector(
             MemberStatusProvider localStatus,
             Caller caller,
             World.Worker worker,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.localStatus = localStatus;
         this.caller = caller;

@@ -13,7 +13,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Vitals;
 import dev.coracle.transport.grpc.CallException;
@@ -41,13 +41,13 @@ public final class MemberStatusRpc {
     public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
         byte[] request = ReceiverIdCheck.append(new ByteWriter(), member.id());
         CompletableFuture<byte[]> reply =
-                RpcCalls.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
+                RpcClientUtils.send(caller, clusterId, member.address(), CallKind.STATUS, request, timeout);
         return reply.handle((bytes, error) -> {
-            if (RpcCalls.is(CallException.Kind.UNKNOWN_METHOD, error)) {
+            if (RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)) {
                 return silent(member, UNSUPPORTED);
             }
             try {
-                return error == null ? decode(member, bytes) : silent(member, RpcCalls.text(error));
+                return error == null ? decode(member, bytes) : silent(member, RpcClientUtils.text(error));
             } catch (MalformedException e) {
                 return silent(member, "the reply cannot be decoded: " + e.getMessage());
             }
@@ -56,7 +56,7 @@ public final class MemberStatusRpc {
 
     /** Returns the report for a member that did not respond, or does not support the call. */
     static MemberReport silent(Member member, String reason) {
-        boolean old = RpcCalls.isUnknownKind(CallKind.STATUS, reason);
+        boolean old = RpcClientUtils.isUnknownKind(CallKind.STATUS, reason);
         return new MemberReport(
                 member,
                 old ? UNSUPPORTED : reason,

@@ -42,7 +42,7 @@ public final class PlacementStatusCodec {
         writeList(all, status.moving(), PlacementStatusCodec::writeMove);
         writeList(all, status.planned(), PlacementStatusCodec::writeMove);
         writeList(all, status.obstacles(), (text, out) -> out.text(text));
-        DefaultPlacementDetails.write(status.details(), all);
+        SerializablePlacementDetails.write(status.details(), all);
         return all.toByteArray();
     }
 
@@ -66,7 +66,7 @@ public final class PlacementStatusCodec {
                 readList(all, "moving", PlacementStatusCodec::readMove),
                 readList(all, "planned", PlacementStatusCodec::readMove),
                 readList(all, "obstacles", in -> in.text("obstacle")),
-                all.hasMore() ? DefaultPlacementDetails.read(all) : DefaultPlacementDetails.NONE);
+                all.hasMore() ? SerializablePlacementDetails.read(all) : SerializablePlacementDetails.NONE);
     }
 
     private static ByteWriter writeMove(Move move, ByteWriter out) {

@@ -5,9 +5,9 @@ import dev.coracle.Member;
 import dev.coracle.SessionId;
 import dev.coracle.Verification;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.command.CloseSessionTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -16,7 +16,7 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.HungSnapshotCaptureDetector;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -63,7 +63,7 @@ public final class ClusterStateVerifier {
      * Prepares a verification.
      *
      * @param local the verifying member's own digest service, or null on a client
-     * @param clusterId the ID of the cluster to call, as for {@link RpcCalls#send}
+     * @param clusterId the ID of the cluster to call, as for {@link RpcClientUtils#send}
      */
     public ClusterStateVerifier(
             PendingRequestTracker requests,
@@ -121,8 +121,8 @@ public final class ClusterStateVerifier {
         Member member = candidates.get(0);
         Runnable tryOthers = () -> tryPin(candidates.subList(1, candidates.size()), next, onSilence);
         long startNanos = Math.max(1, patienceNanos / 8);
-        byte[] probe = RpcCalls.awaitAppliedRequest(member.id(), 0, startNanos);
-        var unused = RpcCalls.send(
+        byte[] probe = RpcClientUtils.awaitAppliedRequest(member.id(), 0, startNanos);
+        var unused = RpcClientUtils.send(
                         caller,
                         clusterId,
                         member.address(),
@@ -136,17 +136,18 @@ public final class ClusterStateVerifier {
                     }
                     byte[] request = ReceiverIdCheck.append(new ByteWriter().int64(startNanos), member.id());
                     Duration timeout = Duration.ofNanos(Math.max(1, leftNanos() / 2));
-                    var unusedTrial = RpcCalls.send(
+                    var unusedTrial = RpcClientUtils.send(
                                     caller, clusterId, member.address(), CallKind.TRY_PIN, request, timeout)
                             .whenComplete((answer, error) -> {
                                 if (error == null) {
                                     next.run();
-                                } else if (RpcCalls.failure(error, member.id()).certainty()
+                                } else if (RpcClientUtils.failure(error, member.id())
+                                                .certainty()
                                         == Failure.Certainty.UNKNOWN) {
                                     onSilence.accept(MemberIds.nameOf(member.id())
                                             + " was the first to pin its state, and has not returned; "
                                             + "other members might hang too: "
-                                            + RpcCalls.text(error));
+                                            + RpcClientUtils.text(error));
                                 } else {
                                     tryOthers.run();
                                 }
@@ -266,20 +267,20 @@ public final class ClusterStateVerifier {
             return CompletableFuture.completedFuture(local.answer(request));
         }
         Duration timeout = Duration.ofNanos(Math.max(1, Math.min(patienceNanos / 2, request.leftNanos())));
-        return RpcCalls.send(caller, clusterId, member.address(), CallKind.DIGEST, request.encode(), timeout)
-                .thenApply(RpcCalls.decoding(member.address(), StateDigestResponse::decode));
+        return RpcClientUtils.send(caller, clusterId, member.address(), CallKind.DIGEST, request.encode(), timeout)
+                .thenApply(RpcClientUtils.decoding(member.address(), StateDigestResponse::decode));
     }
 
     private static StateDigestResponse failure(Throwable error) {
-        String text = RpcCalls.text(error);
-        if (!RpcCalls.is(CallException.Kind.REFUSED, error)) {
+        String text = RpcClientUtils.text(error);
+        if (!RpcClientUtils.is(CallException.Kind.REFUSED, error)) {
             return StateDigestResponse.failed("it does not answer: " + text);
         }
-        if (RpcCalls.isOtherCluster(error)) {
+        if (RpcClientUtils.isOtherCluster(error)) {
             return StateDigestResponse.failed("its replica does not run at its address");
         }
-        boolean older =
-                RpcCalls.isUnknownKind(CallKind.DIGEST, text) || RefusalPhrase.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
+        boolean older = RpcClientUtils.isUnknownKind(CallKind.DIGEST, text)
+                || WireErrorMessagePhrase.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
         return StateDigestResponse.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
     }
 

@@ -1,15 +1,15 @@
 package dev.coracle.internal.version;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -25,7 +25,7 @@ public final class CommandVersionGate {
     private final LeaderRequestRouter route;
     private final RequireVersionTask.Leader leader;
     private final LongSupplier clusterId;
-    private final @Nullable GroupVersions members;
+    private final @Nullable MemberVersionProvider members;
 
     /**
      * The minimum version that a cluster requires of its members, as confirmed by its leader. The version never
@@ -40,7 +40,7 @@ public final class CommandVersionGate {
             LeaderRequestRouter route,
             RequireVersionTask.Leader leader,
             LongSupplier clusterId,
-            @Nullable GroupVersions members) {
+            @Nullable MemberVersionProvider members) {
         this.route = route;
         this.leader = leader;
         this.clusterId = clusterId;
@@ -48,7 +48,7 @@ public final class CommandVersionGate {
     }
 
     public static CommandVersionGate ofMember(
-            LeaderRequestRouter route, RequireVersionTask.Leader raise, GroupVersions members) {
+            LeaderRequestRouter route, RequireVersionTask.Leader raise, MemberVersionProvider members) {
         return new CommandVersionGate(route, raise, () -> 0, members);
     }
 
@@ -103,14 +103,14 @@ public final class CommandVersionGate {
      * never sent.
      */
     private static Failure forCommand(CompatibilityVersion needed, Failure failure) {
-        if (RpcCalls.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
+        if (RpcClientUtils.isUnknownKind(CallKind.REQUIRE_VERSION, failure.text())) {
             return refusal(
                     needed,
                     "the leader, " + MemberIds.nameOf(failure.leader())
                             + ", or the member that forwards to it runs an older Coracle");
         }
-        boolean blamesMachine = RefusalPhrase.MACHINE_ON_HEAP.isIn(failure.text())
-                || RefusalPhrase.MACHINE_ON_DISK.isIn(failure.text());
+        boolean blamesMachine = WireErrorMessagePhrase.MACHINE_ON_HEAP.isIn(failure.text())
+                || WireErrorMessagePhrase.MACHINE_ON_DISK.isIn(failure.text());
         if (needed.isFlagged() && !needed.onDisk() && blamesMachine) {
             return refusal(needed, "the leader runs an older Coracle");
         }

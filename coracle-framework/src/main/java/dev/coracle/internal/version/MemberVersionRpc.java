@@ -7,9 +7,9 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile.Founding;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.transport.grpc.CallException;
@@ -83,10 +83,10 @@ public final class MemberVersionRpc {
     }
 
     private final Caller caller;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
 
-    public MemberVersionRpc(Caller caller, RequestTimer timer, MemberTiming timing) {
+    public MemberVersionRpc(Caller caller, RetryAndDeadlineScheduler timer, MemberTiming timing) {
         this.caller = caller;
         this.timer = timer;
         this.timing = timing;
@@ -110,10 +110,11 @@ public final class MemberVersionRpc {
         }
         byte[] request = floor.write(new ByteWriter().int64(id)).toByteArray();
         CompletableFuture<Answer> answer = send(address, CallKind.VERSION, request, ATTEMPTS)
-                .thenApply(RpcCalls.decoding(address, Answer::decode))
-                .exceptionallyCompose(error -> RpcCalls.isUnknownKind(CallKind.VERSION, RpcCalls.text(error))
-                        ? askReleased(address)
-                        : CompletableFuture.completedFuture(Answer.silent(RpcCalls.text(error))));
+                .thenApply(RpcClientUtils.decoding(address, Answer::decode))
+                .exceptionallyCompose(
+                        error -> RpcClientUtils.isUnknownKind(CallKind.VERSION, RpcClientUtils.text(error))
+                                ? askReleased(address)
+                                : CompletableFuture.completedFuture(Answer.silent(RpcClientUtils.text(error))));
         timer.schedule(() -> answer.complete(Answer.LATE), timeoutNanos());
         return answer;
     }
@@ -125,10 +126,11 @@ public final class MemberVersionRpc {
      */
     private CompletableFuture<Answer> askReleased(String address) {
         return send(address, CallKind.IDENTIFY_JOINER, new byte[0], ATTEMPTS).handle((reply, error) -> {
-            if (error != null && !RpcCalls.is(CallException.Kind.REFUSED, error)) {
-                return Answer.silent(RpcCalls.text(error));
+            if (error != null && !RpcClientUtils.is(CallException.Kind.REFUSED, error)) {
+                return Answer.silent(RpcClientUtils.text(error));
             }
-            boolean first = error != null && RpcCalls.isUnknownKind(CallKind.IDENTIFY_JOINER, RpcCalls.text(error));
+            boolean first =
+                    error != null && RpcClientUtils.isUnknownKind(CallKind.IDENTIFY_JOINER, RpcClientUtils.text(error));
             return new Answer(
                     new CompatibilityVersion(
                             first ? CompatibilityVersion.FIRST_LEVEL : CompatibilityVersion.SECOND_LEVEL, 0),
@@ -137,8 +139,8 @@ public final class MemberVersionRpc {
     }
 
     private CompletableFuture<byte[]> send(String address, CallKind kind, byte[] request, int attempts) {
-        return RpcCalls.send(caller, 0, address, kind, request, Duration.ofNanos(timeoutNanos()))
-                .exceptionallyCompose(error -> attempts > 1 && RpcCalls.is(CallException.Kind.UNREACHABLE, error)
+        return RpcClientUtils.send(caller, 0, address, kind, request, Duration.ofNanos(timeoutNanos()))
+                .exceptionallyCompose(error -> attempts > 1 && RpcClientUtils.is(CallException.Kind.UNREACHABLE, error)
                         ? send(address, kind, request, attempts - 1)
                         : CompletableFuture.failedFuture(error));
     }

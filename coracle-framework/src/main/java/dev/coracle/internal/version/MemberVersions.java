@@ -8,7 +8,7 @@ import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Tracks the version that each other member last reported. A member may have been rolled back since, so
  * {@link RequiredVersionRaiser} does not rely on these values. Thread-safe.
  */
-public final class MemberVersions implements GroupVersions {
+public final class MemberVersions implements MemberVersionProvider {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     /**
@@ -53,7 +53,7 @@ public final class MemberVersions implements GroupVersions {
     private final MemberAddressTracker contacts;
     private final MemberVersionRpc calls;
     private final World.Worker worker;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
 
     private final Map<Long, CompatibilityVersion> stated = new ConcurrentHashMap<>();
@@ -70,7 +70,7 @@ public final class MemberVersions implements GroupVersions {
             MemberAddressTracker contacts,
             MemberVersionRpc calls,
             World.Worker worker,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.own = settings.version();
         this.usesLevels = settings.commandLevel != null;

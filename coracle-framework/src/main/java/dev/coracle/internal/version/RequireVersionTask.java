@@ -5,7 +5,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.VoidLeaderTask;
+import dev.coracle.internal.request.LeaderTaskWithoutResult;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Reply;
@@ -17,7 +17,7 @@ import dev.coracle.raft.Check;
  *
  * @param leader the local handler that executes the task if this member is the leader; it is not sent over the network
  */
-public record RequireVersionTask(CompatibilityVersion version, Leader leader) implements VoidLeaderTask {
+public record RequireVersionTask(CompatibilityVersion version, Leader leader) implements LeaderTaskWithoutResult {
     /** The handler that executes a {@code RequireVersionTask} on the leader. */
     public interface Leader {
         void require(CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply);

@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.Network;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.GrpcClient;
@@ -37,10 +37,10 @@ public final class GrpcNetworkFactory implements World.Networks {
 
     private static int maxCalls(String clusterKind) {
         return switch (clusterKind) {
-            case ClusterKindMatcher.STORE -> STORE_CALLS;
+            case ApplicationKindCompatibility.STORE -> STORE_CALLS;
             // A client of multi-group hosts already limits the pending calls for each group, so its transport has no
             // overall limit. With an overall limit, a flood of calls could also make the client's pings fail.
-            case ClusterKindMatcher.HOST -> Integer.MAX_VALUE;
+            case ApplicationKindCompatibility.HOST -> Integer.MAX_VALUE;
             default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
         };
     }
@@ -100,7 +100,7 @@ public final class GrpcNetworkFactory implements World.Networks {
 
     @Override
     public Caller caller(@Nullable ChannelCredentials credentials) {
-        return caller(credentials, ClusterKindMatcher.NONE);
+        return caller(credentials, ApplicationKindCompatibility.NONE);
     }
 
     @Override
@@ -110,7 +110,7 @@ public final class GrpcNetworkFactory implements World.Networks {
                 clusterKind,
                 credentials == null ? InsecureChannelCredentials.create() : credentials,
                 maxCalls(clusterKind));
-        if (clusterKind.equals(ClusterKindMatcher.HOST)) {
+        if (clusterKind.equals(ApplicationKindCompatibility.HOST)) {
             client.completeBundlesInline();
         }
         return new GrpcCaller(client);

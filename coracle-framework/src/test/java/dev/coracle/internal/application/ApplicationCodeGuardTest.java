@@ -30,8 +30,8 @@ import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.member.Engines;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.state.StateMachineSnapshotter;
 import dev.coracle.node.StorageObserver;
@@ -236,7 +236,7 @@ class ApplicationCodeGuardTest {
                     results,
                     null,
                     null,
-                    NativeLogFormat.INSTANCE,
+                    CoracleLogFormat.INSTANCE,
                     false,
                     new OutboxAndTimerEntryApplier<>(new MemberConfiguration<>(new Echo(), Codec.utf8(), results))));
         }

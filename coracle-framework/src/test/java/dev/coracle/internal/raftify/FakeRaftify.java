@@ -464,7 +464,7 @@ final class FakeRaftify implements AutoCloseable {
             asked++;
             List<Member> members = new ArrayList<>();
             peers.forEach((peer, where) -> members.add(Member.voter(peer, where)));
-            call.answer(new GetPeersResponse(RaftifyService.peersJson(members)));
+            call.answer(new GetPeersResponse(RaftifyGrpcRequestHandler.peersJson(members)));
         });
         return service.build();
     }

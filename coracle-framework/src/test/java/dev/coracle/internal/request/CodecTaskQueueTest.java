@@ -11,20 +11,21 @@ class CodecTaskQueueTest {
     private final List<Runnable> timers = new ArrayList<>();
     private final List<Runnable> waitingForThread = new ArrayList<>();
     private final List<String> events = new ArrayList<>();
-    private final CodecTaskQueue queue = new CodecTaskQueue(waitingForThread::add, new RequestTimer(new World.Worker() {
-        @Override
-        public void execute(Runnable task) {
-            timers.add(task);
-        }
+    private final CodecTaskQueue queue =
+            new CodecTaskQueue(waitingForThread::add, new RetryAndDeadlineScheduler(new World.Worker() {
+                @Override
+                public void execute(Runnable task) {
+                    timers.add(task);
+                }
 
-        @Override
-        public void schedule(Runnable task, long delayNanos) {
-            timers.add(task);
-        }
+                @Override
+                public void schedule(Runnable task, long delayNanos) {
+                    timers.add(task);
+                }
 
-        @Override
-        public void close() {}
-    }));
+                @Override
+                public void close() {}
+            }));
 
     private CodecTaskQueue.Task task(String name, boolean overdue) {
         return new CodecTaskQueue.Task() {

@@ -21,7 +21,7 @@ import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.state.ClientSessionTable;
-import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Failure;
 import java.time.Duration;
@@ -45,7 +45,7 @@ class RetryingRequestTest {
                     Codec.int64(),
                     RetryingRequestTest::check,
                     command -> CommandAppendPreconditions.USUAL,
-                    NativeLogFormat.INSTANCE,
+                    CoracleLogFormat.INSTANCE,
                     () -> 1L,
                     100,
                     name -> name),
@@ -59,7 +59,7 @@ class RetryingRequestTest {
     }
 
     /** Answers each try from a list, whose last answer is repeated. Throws if the list is empty. */
-    private static final class Script extends LeaderRequestRouter implements RequestSubmitterContext {
+    private static final class Script extends LeaderRequestRouter implements RequestOrigin {
         private final Queue<byte[]> answers = new ArrayDeque<>();
         private final List<Long> tryNanos = new ArrayList<>();
         private long firstTryNanos = Long.MAX_VALUE;

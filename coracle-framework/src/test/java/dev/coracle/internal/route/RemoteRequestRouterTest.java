@@ -19,7 +19,7 @@ import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.transport.grpc.CallException;
@@ -60,7 +60,7 @@ class RemoteRequestRouterTest {
     private long leader = 1;
     private long slowQuery;
 
-    private final class Hosts extends HostedLeaderLocator {
+    private final class Hosts extends GroupLeaderHostLocator {
         final MonitoredPeerRegistry peers;
 
         Hosts(MonitoredPeerRegistry peers) {
@@ -90,7 +90,7 @@ class RemoteRequestRouterTest {
 
         @Override
         protected String explain(Throwable error, MonitoredPeer peer) {
-            return RpcCalls.text(error);
+            return RpcClientUtils.text(error);
         }
     }
 

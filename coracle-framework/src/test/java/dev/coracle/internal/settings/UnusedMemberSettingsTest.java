@@ -3,7 +3,7 @@ package dev.coracle.internal.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +16,7 @@ class UnusedMemberSettingsTest {
         settings.maxEffectBytes = 1;
         assertThat(UnusedSettingsDetector.ofMember(settings)).isEmpty();
 
-        settings.kind = ClusterKindMatcher.STORE;
+        settings.kind = ApplicationKindCompatibility.STORE;
         settings.mode = new MemberConfiguration.Mode.Join(List.of("127.0.0.1:9"));
         assertThat(UnusedSettingsDetector.ofMember(settings))
                 .map(text -> text.substring(0, text.indexOf(" has no effect")))

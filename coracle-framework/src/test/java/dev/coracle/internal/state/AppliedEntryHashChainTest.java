@@ -174,7 +174,7 @@ class AppliedEntryHashChainTest {
                     Codec.int64(),
                     null,
                     null,
-                    NativeLogFormat.INSTANCE,
+                    CoracleLogFormat.INSTANCE,
                     false,
                     new OutboxAndTimerEntryApplier<>(
                             new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
-import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
+import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
@@ -127,6 +127,6 @@ class RequiredVersionFormatTest {
                 directory.resolve("effects-agreed"),
                 HexFormat.of().parseHex("0000000000000003000000000000000900000002000000000000000b4820bd22"));
         assertThat(new VerifiedLogRangeFile(new FileDisk(), directory, 7).read())
-                .isEqualTo(new VerifiedLogRangeStore.Range(3, 9));
+                .isEqualTo(new ChecksumVerificationProgressFile.Range(3, 9));
     }
 }

@@ -8,8 +8,8 @@ import dev.coracle.Journal;
 import dev.coracle.SessionId;
 import dev.coracle.StartException;
 import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
-import dev.coracle.internal.local.FailureAdvice;
-import dev.coracle.internal.settings.ClusterLogEntryId;
+import dev.coracle.internal.local.MemberFailureMessageBuilder;
+import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.Entry;
@@ -32,12 +32,12 @@ class SkippedLogEntryTrackerTest {
                 Codec.int64(),
                 null,
                 null,
-                NativeLogFormat.INSTANCE,
+                CoracleLogFormat.INSTANCE,
                 false,
                 new OutboxAndTimerEntryApplier<>(
                         new MemberConfiguration<>(new Journal(), Codec.utf8(), Codec.int64())));
         for (long index : indexes) {
-            replica.skips().add("skipEntry", new ClusterLogEntryId(7, index), 7);
+            replica.skips().add("skipEntry", new LogEntryToSkip(7, index), 7);
         }
         return replica;
     }
@@ -70,7 +70,7 @@ class SkippedLogEntryTrackerTest {
         ReplicatedState<String, Long> replica = skipping();
 
         assertThatThrownBy(() -> replica.apply(1, 1, UNDECODABLE)).isInstanceOf(IllegalStateException.class);
-        assertThat(FailureAdvice.of(replica.tracker().failed(), 7, "--skip-entry"))
+        assertThat(MemberFailureMessageBuilder.of(replica.tracker().failed(), 7, "--skip-entry"))
                 .contains("entry 1 cannot be decoded", "--skip-entry set to \"7:1\"");
         assertThat(replica.hash().index()).isZero();
     }

@@ -37,7 +37,7 @@ class SnapshotVersionTest {
                 Codec.int64(),
                 null,
                 null,
-                NativeLogFormat.INSTANCE,
+                CoracleLogFormat.INSTANCE,
                 olderMembers,
                 new OutboxAndTimerEntryApplier<>(new MemberConfiguration<>(journal, Codec.utf8(), Codec.int64())));
     }

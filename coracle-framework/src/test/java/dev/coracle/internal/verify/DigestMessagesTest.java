@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.contracts.Mutations;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ class DigestMessagesTest {
         mutate(REPLY, StateDigestResponse::decode);
     }
 
-    private static void mutate(byte[] sound, RpcCalls.Decoder<?> decoder) {
+    private static void mutate(byte[] sound, RpcClientUtils.Decoder<?> decoder) {
         new Mutations("digests", 1).read(sound, 2_000, 256 << 10, bytes -> {
             try {
                 return decoder.decode(bytes) != null;

@@ -9,7 +9,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.request.LeaderTaskCodec;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -56,7 +56,7 @@ class VersionFormatsTest {
             public void close() {}
         };
         MemberVersionRpc call =
-                new MemberVersionRpc(node, new RequestTimer(idle), new MemberTiming(() -> 0, 1, 10, 50));
+                new MemberVersionRpc(node, new RetryAndDeadlineScheduler(idle), new MemberTiming(() -> 0, 1, 10, 50));
         MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
         assertThat(HEX.formatHex(answer.encode())).startsWith(reply);

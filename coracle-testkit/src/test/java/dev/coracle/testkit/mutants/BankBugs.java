@@ -23,19 +23,19 @@ final class BankBugs {
             new Mutant(
                     "a copy is not held",
                     RULE,
-                    "internal/effects/leader/SideEffectActivationProposer.java",
+                    "internal/effects/leader/OutboxAndTimerEnablementProposer.java",
                     "!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)",
                     "false"),
             new Mutant(
                     "a recovery forgets the skipped entries",
                     RULE,
-                    "internal/state/SkippedEntryFiles.java",
+                    "internal/state/SkippedEntryMarkerFiles.java",
                     "entry.index() > commit",
                     "true"),
             new Mutant(
                     "a group takes a return before it has logged the receipt",
                     RULE,
-                    "internal/effects/leader/MessageAckSynchronizer.java",
+                    "internal/effects/leader/MessageAckFetcher.java",
                     "!state.hasPending(address)",
                     "true"));
 

@@ -10,7 +10,7 @@ final class CheckpointBugs {
             bug(
                     "a checkpoint's new file is not synced",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "PendingSnapshotCheckpoint.java",
+                    "DiskSnapshotInProgress.java",
                     "next.tree().sync(name);",
                     "next.tree().find(name);"),
             bug(
@@ -28,7 +28,7 @@ final class CheckpointBugs {
             bug(
                     "a checksum is reused by name",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "PendingSnapshotCheckpoint.java",
+                    "DiskSnapshotInProgress.java",
                     "boolean shared = next.tree().has(file.name(), found);",
                     "boolean shared = file.name().contains(\"/\") && next.files().containsKey(file.name());"),
             bug(
@@ -40,7 +40,7 @@ final class CheckpointBugs {
             bug(
                     "a file that changes stays linked in a checkpoint",
                     Invariant.SOUND_DISK_ACCEPTED,
-                    "PendingSnapshotCheckpoint.java",
+                    "DiskSnapshotInProgress.java",
                     "tree.replace(name, tree, false);",
                     ""),
             bug(

@@ -10,7 +10,7 @@ final class EffectBugs {
                     "a failed batch counts as published",
                     "EVENTS_ARRIVE_IN_ORDER",
                     "internal/effects/leader/EventBatchSender.java",
-                    "reply.failed(failed(RpcCalls.cause(failure)));",
+                    "reply.failed(failed(RpcClientUtils.cause(failure)));",
                     "reply.done(new DeliveryReceipt(batch.last(), 0));"),
             new Mutant(
                     "the id of an effect has no term",

@@ -264,7 +264,7 @@ final class HarnessBugs {
             new Mutant(
                     "a request whose connection broke was not sent",
                     ONCE,
-                    "internal/rpc/RpcCalls.java",
+                    "internal/rpc/RpcClientUtils.java",
                     "if (!call.mayHaveArrived()) {",
                     "if (call.kind() == CallException.Kind.UNREACHABLE) {"),
             new Mutant(
@@ -439,8 +439,8 @@ final class HarnessBugs {
                     "callers of another kind are admitted",
                     WHO,
                     "internal/identity/MemberConnectionAdmission.java",
-                    "ClusterKindMatcher.match(ownKind, clusterKind)",
-                    "ClusterKindMatcher.match(ClusterKindMatcher.NONE, clusterKind)"),
+                    "ApplicationKindCompatibility.match(ownKind, clusterKind)",
+                    "ApplicationKindCompatibility.match(ApplicationKindCompatibility.NONE, clusterKind)"),
             new Mutant(
                     "an older copy of a directory is let in",
                     COPIED,

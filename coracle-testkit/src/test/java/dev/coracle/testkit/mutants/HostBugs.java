@@ -57,8 +57,8 @@ final class HostBugs {
             new Mutant(
                     "a client repeats a command whose connection broke",
                     "CERTAINTY",
-                    "internal/route/HostedLeaderLocator.java",
-                    "RpcCalls.leaderFailure(error, host).kind()",
+                    "internal/route/GroupLeaderHostLocator.java",
+                    "RpcClientUtils.leaderFailure(error, host).kind()",
                     "Failure.Kind.NO_LEADER"),
             new Mutant(
                     "a replaced host is removed before its groups have dropped it",

@@ -63,7 +63,7 @@ final class PlacementBugs {
             new Mutant(
                     "a new host is ready while copies are missing",
                     "MAINTENANCE_KEEPS_MAJORITY",
-                    "internal/membership/NativeMembershipProtocol.java",
+                    "internal/membership/LogBasedMembershipProtocol.java",
                     "directory.setAwaitsCopies(host && !learner);",
                     ""),
             new Mutant(
@@ -75,7 +75,7 @@ final class PlacementBugs {
             new Mutant(
                     "a replica that has moved keeps its files",
                     "MOVES_LEAVE_NOTHING",
-                    "internal/hosts/replicas/ReplicaSlot.java",
+                    "internal/hosts/replicas/ReplicaLifecycleManager.java",
                     "            drop(old);",
                     ""),
             new Mutant(

@@ -4,9 +4,9 @@ import dev.coracle.HostClient;
 import dev.coracle.PlacementStatus;
 import dev.coracle.RaftException;
 import dev.coracle.effects.EffectsStatus;
+import dev.coracle.entities.internal.format.ExportImportRequest.Status;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardFence.Freeze;
-import dev.coracle.entities.internal.format.TransferRequest.Status;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,15 +21,15 @@ import java.util.stream.Stream;
 public record ClusterFreezer(HostClient client) {
     /** Freezes all types unless they are frozen already, and returns the {@linkplain #obstacles obstacles}. */
     public List<String> freeze(long id) throws IOException {
-        Map<TransferShards, List<Status>> types = entityTypes();
+        Map<ExportImportRequestSender, List<Status>> types = entityTypes();
         if (types.isEmpty()) {
             throw new IOException("the cluster has no entity types");
         }
         // A shard that is not frozen may have run commands, so an export of the earlier freeze is outdated.
         if (fencesOf(types).anyMatch(fence -> fence.freeze() == null)) {
-            for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+            for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
                 List<String> others = types.keySet().stream()
-                        .map(TransferShards::type)
+                        .map(ExportImportRequestSender::type)
                         .filter(name -> !name.equals(type.getKey().type()))
                         .toList();
                 type.getKey()
@@ -45,7 +45,7 @@ public record ClusterFreezer(HostClient client) {
 
     /** Returns the reasons why the entities' rows do not contain all of their data yet, or may still change. */
     public List<String> obstacles() throws IOException {
-        Map<TransferShards, List<Status>> types = entityTypes();
+        Map<ExportImportRequestSender, List<Status>> types = entityTypes();
         Set<String> found = new LinkedHashSet<>();
         types.forEach((shards, statuses) -> {
             if (statuses.stream().anyMatch(status -> status.fence().freeze() == null)) {
@@ -55,11 +55,12 @@ public record ClusterFreezer(HostClient client) {
         // Look twice, because a rejected message can move to the outbox of a shard that the first pass has already
         // read.
         for (int pass = 0; pass < 2 && found.isEmpty(); pass++) {
-            for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+            for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
                 addUndelivered(type.getKey(), type.getValue(), found);
             }
         }
-        for (TransferShards shards : found.isEmpty() ? types.keySet() : Set.<TransferShards>of()) {
+        for (ExportImportRequestSender shards :
+                found.isEmpty() ? types.keySet() : Set.<ExportImportRequestSender>of()) {
             if (shards.statuses().stream().anyMatch(Status::hasInbox)) {
                 found.add(shards.type() + " is still queuing received messages");
             }
@@ -67,7 +68,8 @@ public record ClusterFreezer(HostClient client) {
         return List.copyOf(found);
     }
 
-    private void addUndelivered(TransferShards shards, List<Status> statuses, Set<String> found) throws IOException {
+    private void addUndelivered(ExportImportRequestSender shards, List<Status> statuses, Set<String> found)
+            throws IOException {
         List<EffectsStatus> all = RetriedRequest.awaitAll(
                 statuses.size(),
                 shard -> new RetriedRequest<>(shards.nameOf(shard), client.effects(shards.nameOf(shard))::status));
@@ -88,19 +90,19 @@ public record ClusterFreezer(HostClient client) {
 
     /** Unfreezes all types. Unless forced, refuses if that would lose data or run timers and messages in two clusters. */
     public void unfreeze(boolean isForced) throws IOException {
-        Map<TransferShards, List<Status>> types = entityTypes();
-        for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+        Map<ExportImportRequestSender, List<Status>> types = entityTypes();
+        for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
             for (Status status : isForced ? List.<Status>of() : type.getValue()) {
                 requireSafeToUnfreeze(type.getKey().type(), status.fence(), types);
             }
         }
-        for (Map.Entry<TransferShards, List<Status>> type : types.entrySet()) {
+        for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
             type.getKey().changeFences(type.getValue(), fence -> fence.withFreeze(null));
         }
     }
 
-    private static void requireSafeToUnfreeze(String type, ShardFence fence, Map<TransferShards, List<Status>> types)
-            throws IOException {
+    private static void requireSafeToUnfreeze(
+            String type, ShardFence fence, Map<ExportImportRequestSender, List<Status>> types) throws IOException {
         Freeze freeze = fence.freeze();
         if (fence.isImporting()) {
             throw new IOException(type + ": " + fence.reason());
@@ -126,20 +128,21 @@ public record ClusterFreezer(HostClient client) {
                 || (fence.lastImport() != null && fence.lastImport().freezeId() == freeze.id());
     }
 
-    private static Stream<ShardFence> fencesOf(Map<TransferShards, List<Status>> types) {
+    private static Stream<ShardFence> fencesOf(Map<ExportImportRequestSender, List<Status>> types) {
         return types.values().stream().flatMap(List::stream).map(Status::fence);
     }
 
     /** Returns the statuses of all sets of shards that contain entities. */
-    private Map<TransferShards, List<Status>> entityTypes() throws IOException {
-        Map<TransferShards, List<Status>> types = new LinkedHashMap<>();
+    private Map<ExportImportRequestSender, List<Status>> entityTypes() throws IOException {
+        Map<ExportImportRequestSender, List<Status>> types = new LinkedHashMap<>();
         for (PlacementStatus.Group group :
                 new RetriedRequest<>("the hosts", client::placement).await().groups()) {
             if (!group.name().endsWith("/0")) {
                 continue;
             }
             try {
-                TransferShards shards = TransferShards.of(client, group.name().replace("/0", ""));
+                ExportImportRequestSender shards =
+                        ExportImportRequestSender.of(client, group.name().replace("/0", ""));
                 types.put(shards, shards.statuses());
             } catch (RaftException e) {
                 // The lookup is refused if the group type has another name than the shards, as no entity type has.

@@ -6,12 +6,12 @@ import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.MigrationReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ExportImportRequest;
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
-import dev.coracle.entities.internal.format.TransferRequest;
-import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.json.ExportLineJson;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.util.List;
@@ -27,7 +27,7 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     public CompletableFuture<EntityReport> inspect(String key) {
         return send(
                 key,
-                new Input.Inspect(key, EntityValueCodec.REPORTS.checksum()),
+                new ShardRequest.Inspect(key, EntityValueCodec.REPORTS.checksum()),
                 answer -> EntityValueCodec.REPORTS.read(answer.orThrow(), answer));
     }
 
@@ -35,12 +35,12 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     public CompletableFuture<List<String>> inspectAsJson(String key) {
         return send(
                         EntityStringValidator.entityKey(key),
-                        new TransferRequest.ReadStatus(),
-                        answer -> TransferRequest.Status.CODEC.decode(answer.orThrow()))
+                        new ExportImportRequest.ReadStatus(),
+                        answer -> ExportImportRequest.Status.CODEC.decode(answer.orThrow()))
                 .thenCompose(status -> send(
                                 key,
-                                new TransferRequest.ShowEntity(status.version(), key),
-                                answer -> TransferRequest.Step.CODEC.decode(answer.orThrow()))
+                                new ExportImportRequest.ShowEntity(status.version(), key),
+                                answer -> ExportImportRequest.Step.CODEC.decode(answer.orThrow()))
                         .thenApply(step -> new ExportLineJson(status.schemas()).toStrings(step.items())));
     }
 
@@ -48,7 +48,12 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
     public CompletableFuture<Page<String, Integer>> keys(String after, int limit) {
         // With any schema ID but 0, the leader returns the states without converting them.
         return MergedShardResultPage.of(
-                        router, new Input.ListStates(after, limit, 0, 1), Mode.QUERY, null, (state, answer) -> 0, limit)
+                        router,
+                        new ShardRequest.ListStates(after, limit, 0, 1),
+                        Mode.QUERY,
+                        null,
+                        (state, answer) -> 0,
+                        limit)
                 .thenApply(merged -> new Page<>(
                         merged.rows().stream()
                                 .map(row -> RowKeys.textAt(row.key(), 1))
@@ -59,8 +64,8 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
 
     @Override
     public CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit) {
-        Input request = new Input.ListParked(
-                after.isEmpty() ? null : WorkId.parse(after), limit, EntityValueCodec.PARKED.checksum());
+        ShardRequest request = new ShardRequest.ListParked(
+                after.isEmpty() ? null : ParkedJobId.parse(after), limit, EntityValueCodec.PARKED.checksum());
         return MergedShardResultPage.of(
                         router, request, Mode.ADMINISTRATION, null, EntityValueCodec.PARKED::read, limit)
                 .thenApply(merged -> merged.toPage(row -> RowKeys.workIdOf(row).toString()));
@@ -68,40 +73,40 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
 
     @Override
     public CompletableFuture<Boolean> repeat(String id) {
-        return unpark(WorkId.parse(id), false);
+        return unpark(ParkedJobId.parse(id), false);
     }
 
     @Override
     public CompletableFuture<Boolean> discard(String id) {
-        return unpark(WorkId.parse(id), true);
+        return unpark(ParkedJobId.parse(id), true);
     }
 
     @Override
     public CompletableFuture<Void> pause(String commandClass) {
-        return sendToAll(new Input.Pause(commandClass)).thenAccept(none -> {});
+        return sendToAll(new ShardRequest.Pause(commandClass)).thenAccept(none -> {});
     }
 
     @Override
     public CompletableFuture<Boolean> resume(String commandClass) {
-        return sendToAll(new Input.Resume(commandClass))
+        return sendToAll(new ShardRequest.Resume(commandClass))
                 .thenApply(
                         before -> commandClass.equals(ALL_CLASSES) ? !before.isEmpty() : before.contains(commandClass));
     }
 
     @Override
     public CompletableFuture<List<String>> paused() {
-        return sendToAll(new Input.ListPaused());
+        return sendToAll(new ShardRequest.ListPaused());
     }
 
     /** Sends a request to all shards, and returns the sorted union of the command classes in their responses. */
-    private CompletableFuture<List<String>> sendToAll(Input request) {
+    private CompletableFuture<List<String>> sendToAll(ShardRequest request) {
         return IntStream.range(0, router.shards())
                 .mapToObj(shard -> router.<List<String>>request(
                         shard,
                         request,
                         Mode.ADMINISTRATION,
                         null,
-                        answer -> Input.ListPaused.CLASSES.decode(answer.orThrow())))
+                        answer -> ShardRequest.ListPaused.CLASSES.decode(answer.orThrow())))
                 // Do not start the reduction from a completed CompletableFuture, because the result would then be a
                 // plain CompletableFuture too. Unlike the router's futures, a plain one cannot detect a blocking join
                 // inside a handler, and joining it would hang a simulation.
@@ -118,11 +123,11 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
         return new ShardMigrationDriver(router, progress).start();
     }
 
-    private CompletableFuture<Boolean> unpark(WorkId id, boolean discards) {
-        return send(id.key(), new Input.Unpark(id, discards), answer -> answer.orThrow().length > 0);
+    private CompletableFuture<Boolean> unpark(ParkedJobId id, boolean discards) {
+        return send(id.key(), new ShardRequest.Unpark(id, discards), answer -> answer.orThrow().length > 0);
     }
 
-    private <T> CompletableFuture<T> send(String key, Input request, Function<Answer, T> reader) {
+    private <T> CompletableFuture<T> send(String key, ShardRequest request, Function<ShardResponse, T> reader) {
         return router.request(router.shardOf(key), request, Mode.ADMINISTRATION, null, reader);
     }
 }

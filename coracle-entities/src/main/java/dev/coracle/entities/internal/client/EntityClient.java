@@ -8,8 +8,8 @@ import dev.coracle.entities.EntityRef;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.Query;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.VersionedCodec;
@@ -42,7 +42,8 @@ public final class EntityClient<S> implements Entities<S> {
     public CompletableFuture<Page<String, S>> list(String after, int limit) {
         return MergedShardResultPage.<S>of(
                         router,
-                        new Input.ListStates(after, limit, schema.states().checksum(), version.state.schema.id),
+                        new ShardRequest.ListStates(
+                                after, limit, schema.states().checksum(), version.state.schema.id),
                         Mode.QUERY,
                         timeout,
                         version.state::read,
@@ -77,7 +78,8 @@ public final class EntityClient<S> implements Entities<S> {
             return send(
                     command,
                     Mode.SINGLE,
-                    (bytes, result) -> new Input.Call(key, bytes, result.plain.checksum(), null, result.schema.id));
+                    (bytes, result) ->
+                            new ShardRequest.Call(key, bytes, result.plain.checksum(), null, result.schema.id));
         }
 
         @Override
@@ -86,7 +88,7 @@ public final class EntityClient<S> implements Entities<S> {
                     command,
                     Mode.REPEATABLE,
                     (bytes, result) ->
-                            new Input.Call(key, bytes, result.plain.checksum(), once.key(), result.schema.id));
+                            new ShardRequest.Call(key, bytes, result.plain.checksum(), once.key(), result.schema.id));
         }
 
         @Override
@@ -94,11 +96,11 @@ public final class EntityClient<S> implements Entities<S> {
             return send(
                     query,
                     Mode.QUERY,
-                    (bytes, result) -> new Input.Ask(key, bytes, result.plain.checksum(), result.schema.id));
+                    (bytes, result) -> new ShardRequest.Ask(key, bytes, result.plain.checksum(), result.schema.id));
         }
 
         private <R extends @Nullable Object> CompletableFuture<R> send(
-                Object request, Mode mode, BiFunction<byte[], VersionedCodec, Input> input) {
+                Object request, Mode mode, BiFunction<byte[], VersionedCodec, ShardRequest> input) {
             SchemaVersion.RequestClass type = version.classOf(request);
             return router.<R>request(
                     shard,
@@ -112,7 +114,7 @@ public final class EntityClient<S> implements Entities<S> {
         public CompletableFuture<Optional<S>> find() {
             return router.request(
                     shard,
-                    new Input.Find(key, schema.states().checksum(), version.state.schema.id),
+                    new ShardRequest.Find(key, schema.states().checksum(), version.state.schema.id),
                     Mode.QUERY,
                     timeout,
                     answer -> answer.orThrow().length == 0

@@ -3,12 +3,12 @@ package dev.coracle.entities.internal.client;
 import com.fasterxml.jackson.core.JsonGenerator;
 import dev.coracle.entities.EntityTransfer;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.ExportImportRequest;
+import dev.coracle.entities.internal.format.ExportImportRequest.Status;
 import dev.coracle.entities.internal.format.ExportLine;
-import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardFence;
-import dev.coracle.entities.internal.format.TransferRequest;
-import dev.coracle.entities.internal.format.TransferRequest.Status;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.json.ExportLineJson;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -33,13 +33,13 @@ public final class EntityExporter {
 
     private static final int MAX_LISTED_FAILURES = 5;
 
-    private final TransferShards shards;
+    private final ExportImportRequestSender shards;
     private final FreezeCheck freezeCheck;
     private final List<String> listedFailures = new ArrayList<>();
     private long items;
     private long failures;
 
-    public EntityExporter(TransferShards shards, FreezeCheck freezeCheck) {
+    public EntityExporter(ExportImportRequestSender shards, FreezeCheck freezeCheck) {
         this.shards = shards;
         this.freezeCheck = freezeCheck;
     }
@@ -134,7 +134,7 @@ public final class EntityExporter {
 
     /** The unwritten items of one shard. */
     private final class ShardPages {
-        final Deque<Listing.Item> page = new ArrayDeque<>();
+        final Deque<ShardRowPage.Item> page = new ArrayDeque<>();
         final int shard;
         private final long version;
         private byte[] cursor = RowKeys.all(RowKeys.STATE);
@@ -146,7 +146,7 @@ public final class EntityExporter {
 
         void addUnlessFinished(Queue<ShardPages> open) throws IOException {
             while (page.isEmpty() && cursor.length > 0) {
-                TransferRequest.Step step = shards.step(shard, new TransferRequest.ExportPage(version, cursor))
+                ExportImportRequest.Step step = shards.step(shard, new ExportImportRequest.ExportPage(version, cursor))
                         .await();
                 page.addAll(step.items());
                 cursor = step.cursor();

@@ -2,14 +2,14 @@ package dev.coracle.entities.internal.client;
 
 import dev.coracle.entities.EntityTransfer;
 import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.ExportImportRequest;
+import dev.coracle.entities.internal.format.ExportImportRequest.Status;
 import dev.coracle.entities.internal.format.ExportLine;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardFence.Import;
 import dev.coracle.entities.internal.format.ShardFence.Phase;
-import dev.coracle.entities.internal.format.TransferRequest;
-import dev.coracle.entities.internal.format.TransferRequest.Status;
+import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.json.ExportLineJson;
 import dev.coracle.entities.internal.json.JsonInput;
 import java.io.IOException;
@@ -36,14 +36,14 @@ public final class EntityImporter {
     /** The maximum size of an item, which allows for the keys and schemas around a value of the maximum size. */
     private static final int MAX_ITEM_BYTES = Batch.MAX_COMMAND_BYTES + (256 << 10);
 
-    private final TransferShards shards;
+    private final ExportImportRequestSender shards;
     private final long runId;
     private final JsonInput in;
     private final List<Status> before;
     private final ExportLineJson json;
 
     /** Prepares an import. {@code runId} must be a random number. */
-    public EntityImporter(TransferShards shards, InputStream file, long runId) throws IOException {
+    public EntityImporter(ExportImportRequestSender shards, InputStream file, long runId) throws IOException {
         this.shards = shards;
         this.runId = runId;
         in = new JsonInput(file);
@@ -119,12 +119,12 @@ public final class EntityImporter {
             throws IOException {
         for (int shard = 0; shard < before.size(); shard++) {
             for (byte[] cursor = RowKeys.all(RowKeys.OWNED); cursor.length > 0; progress.accept(0)) {
-                cursor = shards.step(shard, new TransferRequest.ClearImport(runId, cursor))
+                cursor = shards.step(shard, new ExportImportRequest.ClearImport(runId, cursor))
                         .await()
                         .cursor();
             }
             for (String commandClass : header == null ? List.<String>of() : header.paused()) {
-                shards.send(shard, new Input.Pause(commandClass), classes -> classes)
+                shards.send(shard, new ShardRequest.Pause(commandClass), classes -> classes)
                         .await();
             }
         }
@@ -208,7 +208,7 @@ public final class EntityImporter {
         private final Deque<NumberedItem> unconfirmed = new ArrayDeque<>();
         private long unconfirmedBytes;
         private long confirmed;
-        private @Nullable RetriedRequest<TransferRequest.Step> inFlight;
+        private @Nullable RetriedRequest<ExportImportRequest.Step> inFlight;
 
         ShardQueue(int shard) {
             this.shard = shard;
@@ -231,7 +231,7 @@ public final class EntityImporter {
         /** Waits until at most the given number of bytes are unconfirmed. */
         void sendWhileAbove(long bytes) throws IOException {
             while (unconfirmedBytes > bytes) {
-                TransferRequest.Step step = (inFlight == null ? send() : inFlight).await();
+                ExportImportRequest.Step step = (inFlight == null ? send() : inFlight).await();
                 inFlight = null;
                 for (; confirmed < step.stored(); confirmed++) {
                     unconfirmedBytes -= unconfirmed.removeFirst().bytes.length;
@@ -242,7 +242,7 @@ public final class EntityImporter {
             }
         }
 
-        private RetriedRequest<TransferRequest.Step> send() {
+        private RetriedRequest<ExportImportRequest.Step> send() {
             List<byte[]> items = new ArrayList<>();
             long bytes = 0;
             for (var next = unconfirmed.iterator(); next.hasNext() && bytes < REQUEST_BYTES; ) {
@@ -250,7 +250,7 @@ public final class EntityImporter {
                 bytes += items.get(items.size() - 1).length;
             }
             inFlight = shards.step(
-                    shard, new TransferRequest.ImportItems(before.get(0).version(), runId, confirmed, items));
+                    shard, new ExportImportRequest.ImportItems(before.get(0).version(), runId, confirmed, items));
             return inFlight;
         }
     }

@@ -3,9 +3,9 @@ package dev.coracle.entities.internal.client;
 import dev.coracle.RaftException;
 import dev.coracle.Shards;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.rule.HandlerExecutionScope;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,10 @@ public final class EntityShardRouter {
          * {@code RaftClient.call} does.
          */
         <T extends @Nullable Object> CompletableFuture<T> call(
-                Input request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<Answer, T> reader);
+                ShardRequest request,
+                DecidingStateMachine.Mode mode,
+                @Nullable Duration timeout,
+                Function<ShardResponse, T> reader);
     }
 
     private final List<Shard> shards;
@@ -34,7 +37,7 @@ public final class EntityShardRouter {
         this.shardOfKey = shardOfKey;
     }
 
-    public static EntityShardRouter to(Shards<Input, Answer> set) {
+    public static EntityShardRouter to(Shards<ShardRequest, ShardResponse> set) {
         return new EntityShardRouter(
                 set.all().stream().<Shard>map(client -> client::call).toList(), set::indexOf);
     }
@@ -57,18 +60,18 @@ public final class EntityShardRouter {
      */
     <T extends @Nullable Object> CompletableFuture<T> request(
             int shard,
-            Input request,
+            ShardRequest request,
             DecidingStateMachine.Mode mode,
             @Nullable Duration timeout,
-            Function<Answer, T> reader) {
+            Function<ShardResponse, T> reader) {
         HandlerExecutionScope.refuseRequestInside();
         return shards.get(shard).<T>call(request, mode, timeout, answer -> {
             try {
                 return reader.apply(answer);
             } catch (IllegalArgumentException e) {
                 throw mode == DecidingStateMachine.Mode.QUERY
-                        ? Problem.of(
-                                        Problem.Kind.UNDECODABLE,
+                        ? RequestFailureReason.of(
+                                        RequestFailureReason.Kind.UNDECODABLE,
                                         "this process cannot decode the answer; try again with a version that can: "
                                                 + e.getMessage())
                                 .exception()

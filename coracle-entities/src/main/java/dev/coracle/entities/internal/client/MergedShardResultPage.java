@@ -2,9 +2,9 @@ package dev.coracle.entities.internal.client;
 
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Page;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
-import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * those shards up to its last row.
  */
 record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
-    /** Requests a {@link Listing} from every shard, and merges them into one page. */
+    /** Requests a {@link ShardRowPage} from every shard, and merges them into one page. */
     static <V> CompletableFuture<MergedShardResultPage<V>> of(
             EntityShardRouter router,
-            Input request,
+            ShardRequest request,
             DecidingStateMachine.Mode mode,
             @Nullable Duration timeout,
-            BiFunction<byte[], Answer, V> values,
+            BiFunction<byte[], ShardResponse, V> values,
             int limit) {
         return IntStream.range(0, router.shards())
                 .mapToObj(shard -> router.<MergedShardResultPage<V>>request(
@@ -35,8 +35,9 @@ record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMor
                 .orElseThrow();
     }
 
-    private static <V> MergedShardResultPage<V> read(Answer answer, BiFunction<byte[], Answer, V> values) {
-        Listing listing = Listing.CODEC.decode(answer.orThrow());
+    private static <V> MergedShardResultPage<V> read(
+            ShardResponse answer, BiFunction<byte[], ShardResponse, V> values) {
+        ShardRowPage listing = ShardRowPage.CODEC.decode(answer.orThrow());
         return new MergedShardResultPage<>(
                 listing.items().stream()
                         .map(item -> new Page.Entry<>(item.row(), values.apply(item.value(), answer)))

@@ -3,8 +3,8 @@ package dev.coracle.entities.internal.client;
 import dev.coracle.RaftException;
 import dev.coracle.effects.DecidingStateMachine.Mode;
 import dev.coracle.entities.MigrationReport;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.MigrationProgress;
+import dev.coracle.entities.internal.format.ShardRequest;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +40,7 @@ final class ShardMigrationDriver {
     private CompletableFuture<MigrationProgress> request(int shard) {
         return router.request(
                 shard,
-                new Input.Migrate(),
+                new ShardRequest.Migrate(),
                 Mode.ADMINISTRATION,
                 null,
                 answer -> MigrationProgress.CODEC.decode(answer.orThrow()));

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param basis the log index of the last batch that had been applied when the commands ran. If another batch has been
  *     applied since then, the commands saw outdated rows, so this batch is rejected.
  */
-public record Batch(long basis, Progress progress, List<Write> writes, List<Emit> events, List<Send> messages)
-        implements Input {
+public record Batch(
+        long basis, ShardCountersAndCursors progress, List<Write> writes, List<Emit> events, List<Send> messages)
+        implements ShardRequest {
     /** The maximum size that one command may add to a batch. */
     public static final int MAX_COMMAND_BYTES = 1 << 20;
 
@@ -46,7 +47,7 @@ public record Batch(long basis, Progress progress, List<Write> writes, List<Emit
      */
     public record Send(String shards, String type, String key, byte[] letter) {
         public static Send of(String shards, String type, Letter letter) {
-            return new Send(shards, type, letter.to(), Input.CODEC.encode(letter));
+            return new Send(shards, type, letter.to(), ShardRequest.CODEC.encode(letter));
         }
 
         public long bytes() {

@@ -164,12 +164,12 @@ public sealed interface ExportLine {
             require("message", message);
         }
 
-        public static @Nullable Refused of(@Nullable Problem problem) {
+        public static @Nullable Refused of(@Nullable RequestFailureReason problem) {
             return problem == null ? null : new Refused(problem.code(), problem.text());
         }
 
-        public static @Nullable Problem toProblem(@Nullable Refused refused) {
-            return refused == null ? null : Problem.refused(refused.code, refused.message);
+        public static @Nullable RequestFailureReason toProblem(@Nullable Refused refused) {
+            return refused == null ? null : RequestFailureReason.refused(refused.code, refused.message);
         }
     }
 

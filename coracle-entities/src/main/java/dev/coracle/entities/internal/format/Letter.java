@@ -22,9 +22,9 @@ public record Letter(
         String fromType,
         String fromShards,
         byte @Nullable [] refund,
-        @Nullable Problem reason,
+        @Nullable RequestFailureReason reason,
         int doublings)
-        implements Input {
+        implements ShardRequest {
     /**
      * The maximum encoded size of a message between entities. It is below the general limit for messages, because a
      * refused message is sent back with extra names and the reason for the refusal.
@@ -49,7 +49,7 @@ public record Letter(
             String fromType,
             String fromShards,
             byte @Nullable [] refund,
-            @Nullable Problem reason) {
+            @Nullable RequestFailureReason reason) {
         this(to, command, from, fromType, fromShards, refund, reason, 0);
     }
 
@@ -61,7 +61,7 @@ public record Letter(
      * Returns the message that carries this message's compensating command back to the sender, or empty if there is no
      * such command. {@code type} is the type of the entity that refused this message.
      */
-    public Optional<Letter> returned(String type, Problem why) {
+    public Optional<Letter> returned(String type, RequestFailureReason why) {
         return Optional.ofNullable(refund).map(bytes -> new Letter(from, bytes, to, type, "", null, why, doublings));
     }
 }

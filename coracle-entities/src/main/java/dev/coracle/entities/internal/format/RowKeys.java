@@ -110,7 +110,7 @@ public final class RowKeys {
         return textAt(row, entityEnd(row) + Long.BYTES + TASKS.length() + 1);
     }
 
-    public static byte[] parked(WorkId id) {
+    public static byte[] parked(ParkedJobId id) {
         return of(PARKED, id.key(), id.number());
     }
 
@@ -170,8 +170,8 @@ public final class RowKeys {
         return numberAt(row, entityEnd(row));
     }
 
-    public static WorkId workIdOf(byte[] parked) {
-        return new WorkId(entityOf(parked), numberOf(parked));
+    public static ParkedJobId workIdOf(byte[] parked) {
+        return new ParkedJobId(entityOf(parked), numberOf(parked));
     }
 
     public static boolean isTimer(byte[] owned) {

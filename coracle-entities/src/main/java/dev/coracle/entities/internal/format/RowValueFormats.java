@@ -35,7 +35,7 @@ public final class RowValueFormats {
     public record Kept(
             long fingerprint,
             byte[] result,
-            @Nullable Problem refusal,
+            @Nullable RequestFailureReason refusal,
             long commandSchema,
             byte @Nullable [] importedSchema) {}
 

@@ -67,7 +67,7 @@ public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
     }
 
     /** Returns a closed shard's response to a request. Clients of all releases treat this kind as safe to retry. */
-    public Answer rejection() {
-        return Answer.of(Problem.of(Problem.Kind.UNDECODABLE, reason()));
+    public ShardResponse rejection() {
+        return ShardResponse.of(RequestFailureReason.of(RequestFailureReason.Kind.UNDECODABLE, reason()));
     }
 }

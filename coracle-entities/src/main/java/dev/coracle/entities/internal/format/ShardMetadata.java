@@ -12,20 +12,21 @@ import java.util.Objects;
  * @param receivedBytes the total size of all messages ever received
  * @param received the number of messages ever received
  */
-public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, Progress progress, long received) {
+public record ShardMetadata(
+        long basis, long receivedIndex, long receivedBytes, ShardCountersAndCursors progress, long received) {
     public static final Codec<ShardMetadata> CODEC = Codec.records(ShardMetadata.class);
-    public static final ShardMetadata NONE = new ShardMetadata(0, 0, 0, Progress.NONE, 0);
+    public static final ShardMetadata NONE = new ShardMetadata(0, 0, 0, ShardCountersAndCursors.NONE, 0);
 
     /**
      * Returns the total size in bytes of the messages in the inbox. This size determines the backpressure on senders.
      *
      * <p>Messages that are blocked behind a failed message must not cause backpressure, so they are excluded. The byte
-     * counters exclude at most {@code Progress.LINE_PREFIX} blocked messages per entity. If more are blocked, the size
+     * counters exclude at most {@code ShardCountersAndCursors.LINE_PREFIX} blocked messages per entity. If more are blocked, the size
      * is estimated from the average message size.
      */
     public long inboxBytes() {
         long bytes = receivedBytes - progress.takenBytes();
-        return progress.counts().inLines() <= Progress.LINE_PREFIX
+        return progress.counts().inLines() <= ShardCountersAndCursors.LINE_PREFIX
                 ? bytes
                 : Math.min(bytes, (received - progress.counts().taken()) * (receivedBytes / Math.max(1, received)));
     }
@@ -40,7 +41,7 @@ public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, 
     }
 
     public StoredWork storedWork() {
-        Progress.Counts counts = progress.counts();
+        ShardCountersAndCursors.Counts counts = progress.counts();
         return new StoredWork(
                 counts.timers(),
                 counts.timers() == 0
@@ -50,10 +51,10 @@ public record ShardMetadata(long basis, long receivedIndex, long receivedBytes, 
                 progress.parked(),
                 received - counts.taken() + counts.inLines(),
                 progress.tasks().values().stream()
-                        .mapToLong(Progress.TaskCounts::queued)
+                        .mapToLong(ShardCountersAndCursors.TaskCounts::queued)
                         .sum(),
                 progress.tasks().values().stream()
-                        .mapToLong(Progress.TaskCounts::retrying)
+                        .mapToLong(ShardCountersAndCursors.TaskCounts::retrying)
                         .sum());
     }
 }

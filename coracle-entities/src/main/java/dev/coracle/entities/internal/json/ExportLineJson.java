@@ -9,8 +9,8 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.conversion.ValueType;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.ExportLine;
-import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.TaggedValue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -62,10 +62,10 @@ public final class ExportLineJson {
     }
 
     /** Returns the JSON of each encoded line. */
-    public List<String> toStrings(List<Listing.Item> lines) {
+    public List<String> toStrings(List<ShardRowPage.Item> lines) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator out = newGenerator(text)) {
-            for (Listing.Item line : lines) {
+            for (ShardRowPage.Item line : lines) {
                 write(ExportLine.CODEC.decode(line.value()), out);
             }
         } catch (IOException e) {

@@ -6,19 +6,19 @@ import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
 import dev.coracle.entities.Refusal;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.MigrationProgress;
-import dev.coracle.entities.internal.format.Problem;
-import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.ParkedJobId;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
-import dev.coracle.entities.internal.format.TransferRequest;
-import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -44,57 +44,57 @@ record EntityAdminHandler(
         UncommittedBatchState batch,
         TimerAndMessageQueue jobs,
         EntityHandlerRunner<?> rules,
-        PausedCommandClasses paused) {
+        CommandPauseRegistry paused) {
     private static final int MAX_LISTED = 100;
     private static final int MAX_STATE_CHARS = 16_000;
     private static final int MAX_COMMAND_CHARS = 1_000;
 
-    Answer answer(Input request, DecidingStateMachine.Turn<?, ?> turn) {
-        if (request instanceof Input.Inspect inspect) {
+    ShardResponse answer(ShardRequest request, DecidingStateMachine.Turn<?, ?> turn) {
+        if (request instanceof ShardRequest.Inspect inspect) {
             return EntityValueCodec.REPORTS.answer(
                     EntityValueCodec.REPORTS.encode(report(inspect.key())), inspect.shape());
         }
-        if (request instanceof TransferRequest transfer) {
+        if (request instanceof ExportImportRequest transfer) {
             return new ShardTransferHandler(schemas, batch, paused).answer(transfer, turn);
         }
-        if (request instanceof Input.Unpark && batch.fence.isClosed()) {
+        if (request instanceof ShardRequest.Unpark && batch.fence.isClosed()) {
             return batch.fence.rejection();
         }
-        if (request instanceof Input.ListParked list) {
+        if (request instanceof ShardRequest.ListParked list) {
             byte[] all = RowKeys.all(RowKeys.PARKED);
-            WorkId after = list.after();
-            Listing found = batch.rows.list(
+            ParkedJobId after = list.after();
+            ShardRowPage found = batch.rows.list(
                     after == null ? all : RowKeys.after(RowKeys.parked(after)),
                     RowKeys.end(all),
                     false,
                     list.limit(),
-                    Listing.FULL_BYTES,
+                    ShardRowPage.FULL_BYTES,
                     (row, value) -> EntityValueCodec.PARKED.encode(describe(row, value)));
-            return EntityValueCodec.PARKED.answer(Listing.CODEC.encode(found), list.shape());
+            return EntityValueCodec.PARKED.answer(ShardRowPage.CODEC.encode(found), list.shape());
         }
-        if (request instanceof Input.Pause pause) {
+        if (request instanceof ShardRequest.Pause pause) {
             return pause(pause.commandClass(), turn.requiredLevel());
         }
-        if (request instanceof Input.Resume resume) {
-            Answer before = listPaused();
+        if (request instanceof ShardRequest.Resume resume) {
+            ShardResponse before = listPaused();
             paused.resume(resume.commandClass());
             return before;
         }
-        if (request instanceof Input.Migrate) {
+        if (request instanceof ShardRequest.Migrate) {
             return schemas.usesTags()
-                    ? new Answer(
+                    ? new ShardResponse(
                             MigrationProgress.CODEC.encode(new StoredValueRewriter(schemas, batch).step(turn)),
                             null,
                             null)
                     : levelTooLow("migrating", "would not read the rewritten values");
         }
-        if (request instanceof Input.ListPaused) {
+        if (request instanceof ShardRequest.ListPaused) {
             return listPaused();
         }
-        return request instanceof Input.Unpark unpark ? unpark(unpark) : EntityQueryHandler.misdirected(request);
+        return request instanceof ShardRequest.Unpark unpark ? unpark(unpark) : EntityQueryHandler.misdirected(request);
     }
 
-    private Answer pause(String commandClass, int level) {
+    private ShardResponse pause(String commandClass, int level) {
         if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
             return levelTooLow("pausing", "would ignore the pause");
         }
@@ -102,34 +102,34 @@ record EntityAdminHandler(
                         schemas.type.requests().commandClasses().stream(), schemas.own.taskInputs.keySet().stream())
                 .toList();
         if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
-            return Answer.of(Problem.refused(
+            return ShardResponse.of(RequestFailureReason.refused(
                     "unknown-class",
                     "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command or task of "
                             + schemas.type.name() + "; use one of " + known));
         }
-        paused.pause(commandClass, Progress.Suspicion.PAUSED_BY_OPERATOR);
+        paused.pause(commandClass, ShardCountersAndCursors.Suspicion.PAUSED_BY_OPERATOR);
         return listPaused();
     }
 
-    static Answer levelTooLow(String operation, String harm) {
-        return Answer.of(Problem.refused(
+    static ShardResponse levelTooLow(String operation, String harm) {
+        return ShardResponse.of(RequestFailureReason.refused(
                 "level-too-low",
                 operation + " needs level 9, because a leader of an earlier release " + harm
                         + ". Upgrade all hosts, and run `coracle cluster require --level 9`"));
     }
 
-    private Answer listPaused() {
-        return new Answer(Input.ListPaused.CLASSES.encode(paused.inThisShard()), null, null);
+    private ShardResponse listPaused() {
+        return new ShardResponse(ShardRequest.ListPaused.CLASSES.encode(paused.inThisShard()), null, null);
     }
 
     /** Returns the row key of the task that has the given parked row, or null if that row does not belong to a task. */
-    private byte @Nullable [] taskRowOf(WorkId id) {
+    private byte @Nullable [] taskRowOf(ParkedJobId id) {
         RowValueFormats.Parked work = batch.parking.get(id);
         byte[] row = work == null ? null : work.timerRow();
         return row != null && RowKeys.isTask(row) ? row : null;
     }
 
-    private Answer unpark(Input.Unpark request) {
+    private ShardResponse unpark(ShardRequest.Unpark request) {
         byte[] taskRow = taskRowOf(request.id());
         if (taskRow != null) {
             StoredTask task = Objects.requireNonNull(batch.tasks.get(taskRow));
@@ -137,22 +137,23 @@ record EntityAdminHandler(
             if (!request.discards()) {
                 batch.tasks.put(taskRow, task.restarted(batch.nowMillis));
             }
-            return new Answer(new byte[] {1}, null, null);
+            return new ShardResponse(new byte[] {1}, null, null);
         }
-        TimerOrMessageJob job = jobs.at(RowKeys.parked(request.id()));
+        PendingTimerOrMessage job = jobs.at(RowKeys.parked(request.id()));
         if (job == null) {
-            return Answer.EMPTY;
+            return ShardResponse.EMPTY;
         }
         if (request.discards()) {
             jobs.remove(job);
             Optional.ofNullable(job.letter())
                     .flatMap(letter -> rules.refundOf(
-                            letter, Problem.refused(Refusal.UNDELIVERED, "an operator has discarded the message")))
+                            letter,
+                            RequestFailureReason.refused(Refusal.UNDELIVERED, "an operator has discarded the message")))
                     .ifPresent(batch.outgoing::add);
         } else {
             batch.parking.force(request.id(), Objects.requireNonNull(job.parked()), batch.nowMillis);
         }
-        return new Answer(new byte[] {1}, null, null);
+        return new ShardResponse(new byte[] {1}, null, null);
     }
 
     private EntityReport report(String key) {
@@ -188,7 +189,7 @@ record EntityAdminHandler(
         return new Page<>(found.subList(0, Math.min(found.size(), MAX_LISTED)), found.size() > MAX_LISTED);
     }
 
-    private ParkedWork describeTask(WorkId id, byte[] taskRow) {
+    private ParkedWork describeTask(ParkedJobId id, byte[] taskRow) {
         StoredTask task = Objects.requireNonNull(batch.tasks.get(taskRow));
         return new ParkedWork(
                 id.toString(),
@@ -210,7 +211,7 @@ record EntityAdminHandler(
         if (taskRow != null) {
             return describeTask(RowKeys.workIdOf(row), taskRow);
         }
-        TimerOrMessageJob job = jobs.parked(row, value);
+        PendingTimerOrMessage job = jobs.parked(row, value);
         RowValueFormats.Parked work = Objects.requireNonNull(job.parked());
         RowValueFormats.Failures failures = work.failures();
         Letter letter = job.letter();

@@ -2,12 +2,12 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.Refusal;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Input;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * command with an idempotency key runs at most once.
  */
 final class EntityCallRunner {
-    private final DecidingStateMachine.Turn<Input, Answer> turn;
+    private final DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn;
     private final UncommittedBatchState batch;
     private final EntityHandlerRunner<?> rules;
     private final EntityAdminHandler admin;
@@ -39,7 +39,7 @@ final class EntityCallRunner {
     private @Nullable String deferral;
 
     EntityCallRunner(
-            DecidingStateMachine.Turn<Input, Answer> turn,
+            DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn,
             UncommittedBatchState batch,
             EntityHandlerRunner<?> rules,
             EntityAdminHandler admin,
@@ -53,11 +53,12 @@ final class EntityCallRunner {
 
     /** Handles the next waiting client request. Returns false if no request is waiting. */
     boolean step() {
-        DecidingStateMachine.Call<Input, Answer> call = turn.nextCall().orElse(null);
+        DecidingStateMachine.Call<ShardRequest, ShardResponse> call =
+                turn.nextCall().orElse(null);
         if (call == null) {
             return false;
         }
-        Answer answer = call.request() instanceof Input.Call command
+        ShardResponse answer = call.request() instanceof ShardRequest.Call command
                 ? answer(command)
                 : call.isAdministration()
                         ? admin.answer(call.request(), turn)
@@ -80,24 +81,24 @@ final class EntityCallRunner {
      * returned. Returns null if the shard has no capacity for the events, messages and timers that the command
      * produces.
      */
-    private @Nullable Answer answer(Input.Call call) {
+    private @Nullable ShardResponse answer(ShardRequest.Call call) {
         String requestKey = call.requestKey();
         byte[] row = requestKey == null ? null : RowKeys.with(RowKeys.of(RowKeys.KEPT, call.key()), requestKey);
         RowValueFormats.Kept kept = row == null ? null : batch.rows.get(row, RowValueFormats.KEPT);
         if (requestKey != null && kept != null) {
-            Problem refusal = CommandFingerprint.isRetry(call.command(), kept, schemas)
+            RequestFailureReason refusal = CommandFingerprint.isRetry(call.command(), kept, schemas)
                     ? kept.refusal()
-                    : Problem.refused(
+                    : RequestFailureReason.refused(
                             Refusal.KEY_REUSED,
                             "request key: " + EntityStringValidator.quoted(requestKey)
                                     + " was already used by another command; give each command a key of its own");
-            return refusal == null ? respond(call, kept.result()) : Answer.of(refusal);
+            return refusal == null ? respond(call, kept.result()) : ShardResponse.of(refusal);
         }
         if (batch.fence.isClosed()) {
             return batch.fence.rejection();
         }
         CommandChangeBuffer draft = new CommandChangeBuffer(batch);
-        Answer outcome = rules.run(
+        ShardResponse outcome = rules.run(
                 new EntityHandlerRunner.Order(
                         call.key(), call.command(), true, row != null, null, turn::requiredApplicationVersion),
                 draft);
@@ -105,7 +106,7 @@ final class EntityCallRunner {
             deferral = String.valueOf(outcome.problem());
             return null;
         }
-        Answer answer = outcome.problem() == null ? respond(call, outcome.value()) : outcome;
+        ShardResponse answer = outcome.problem() == null ? respond(call, outcome.value()) : outcome;
         if (answer.problem() == null) {
             if (!OutboxCapacityChecker.exists(draft.outgoing(), false, turn)) {
                 return null;
@@ -118,11 +119,11 @@ final class EntityCallRunner {
         return answer;
     }
 
-    private Answer respond(Input.Call call, byte[] result) {
+    private ShardResponse respond(ShardRequest.Call call, byte[] result) {
         return ResponseEncoder.ofResults(schemas, call, call.command()).answer(result);
     }
 
-    private void keep(byte[] row, CommandFingerprint command, Answer outcome) {
+    private void keep(byte[] row, CommandFingerprint command, ShardResponse outcome) {
         boolean usesTags = schemas.usesTags();
         batch.rows.put(
                 row,

@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.entities.internal.format.Progress;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -27,7 +27,8 @@ final class JobQueueScanCursors {
         BACKLOG
     }
 
-    private final Map<TimerOrMessageJob.Lane, Progress.Cursor> positions = new EnumMap<>(TimerOrMessageJob.Lane.class);
+    private final Map<PendingTimerOrMessage.Lane, ShardCountersAndCursors.Cursor> positions =
+            new EnumMap<>(PendingTimerOrMessage.Lane.class);
 
     /** The services that skipped timers and messages are waiting for. */
     final Set<Class<?>> awaitedServices = new HashSet<>();
@@ -53,7 +54,7 @@ final class JobQueueScanCursors {
             TimerAndMessageQueue jobs,
             long basis,
             Set<String> pausedNow,
-            HostServices services,
+            ServiceAndTaskHandlerRegistry services,
             DecidingStateMachine.Turn<?, ?> turn) {
         Full fullNow = turn.roomBytes() == 0 ? Full.BACKLOG : turn.hasReceivedTooMuch() ? Full.INBOX : Full.NOTHING;
         if (awaitedServices.removeIf(services::isReady)
@@ -75,11 +76,11 @@ final class JobQueueScanCursors {
     }
 
     void save(TimerAndMessageQueue jobs) {
-        for (TimerOrMessageJob.Lane lane : TimerOrMessageJob.Lane.values()) {
+        for (PendingTimerOrMessage.Lane lane : PendingTimerOrMessage.Lane.values()) {
             // The position in the queue of paused timers and messages is always saved here, because the shard's
             // replicated metadata has no cursor for that queue.
-            if (lane == TimerOrMessageJob.Lane.PAUSED
-                    || (lane != TimerOrMessageJob.Lane.INBOX
+            if (lane == PendingTimerOrMessage.Lane.PAUSED
+                    || (lane != PendingTimerOrMessage.Lane.INBOX
                             && jobs.indexOf(lane).hasSkipped())) {
                 positions.put(lane, jobs.indexOf(lane).position());
             }

@@ -28,7 +28,8 @@ final class MessageFanOutLimit {
      * far. Returns false instead if the chain has doubled too often and too many messages are already waiting in this
      * shard.
      */
-    static boolean maybeExtend(TimerOrMessageJob job, OutgoingEventsAndMessages effects, UncommittedBatchState batch) {
+    static boolean maybeExtend(
+            PendingTimerOrMessage job, OutgoingEventsAndMessages effects, UncommittedBatchState batch) {
         Letter cause = job.letter();
         int count = effects.messageCount();
         if (cause == null || count == 0) {

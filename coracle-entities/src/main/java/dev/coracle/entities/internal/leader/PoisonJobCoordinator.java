@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,14 +56,14 @@ public final class PoisonJobCoordinator {
      * Copies two facts from a shard's replicated metadata into this coordinator: which command classes the shard has
      * paused automatically, and whether a leader has started a suspected poison job without finishing it.
      */
-    public void note(String group, Progress progress) {
-        Progress.Mark mark = progress.mark();
+    public void note(String group, ShardCountersAndCursors progress) {
+        ShardCountersAndCursors.Mark mark = progress.mark();
         // Consider only shards, whose group names have the form "set/index". A name without a slash belongs to a copy
         // that was restored from a backup, and such a copy must not affect the live shards.
         if (group.contains("/")) {
             List<String> paused = progress.suspicions().stream()
-                    .filter(Progress.Suspicion::isAutomaticPause)
-                    .map(Progress.Suspicion::commandClass)
+                    .filter(ShardCountersAndCursors.Suspicion::isAutomaticPause)
+                    .map(ShardCountersAndCursors.Suspicion::commandClass)
                     .toList();
             pausedByGroup.compute(group, (key, before) -> paused.isEmpty() ? null : paused);
             if (progress.retries().timeMillis() != TimerAndMessageQueue.SUSPECT_MILLIS) {

@@ -43,13 +43,13 @@ final class PoisonJobSuspectTracker {
          * second run.
          */
         @Nullable
-        TimerOrMessageJob lastTried;
+        PendingTimerOrMessage lastTried;
     }
 
     final long term;
     private final ShardMetadata inherited;
     private final long beginMillis;
-    private final Map<TimerOrMessageJob.Lane, OfLane> lanes = new EnumMap<>(TimerOrMessageJob.Lane.class);
+    private final Map<PendingTimerOrMessage.Lane, OfLane> lanes = new EnumMap<>(PendingTimerOrMessage.Lane.class);
     private boolean awaitsMajority;
     private long waitingSinceMillis = Long.MAX_VALUE;
 
@@ -89,13 +89,13 @@ final class PoisonJobSuspectTracker {
         return begins;
     }
 
-    boolean needsMark(TimerOrMessageJob job) {
+    boolean needsMark(PendingTimerOrMessage job) {
         OfLane lane = laneOf(job);
         return !job.isSameAttempt(lane.lastTried)
                 && (job.isForced() || (lane.finished < ShardBatchBuilder.MAX_ROUNDS && isInherited(job)));
     }
 
-    private boolean isInherited(TimerOrMessageJob job) {
+    private boolean isInherited(PendingTimerOrMessage job) {
         return switch (job.lane()) {
             case INBOX -> job.id() <= inherited.receivedIndex();
             // Any message in an entity's queue of blocked messages may have been in the previous leader's inbox. So all
@@ -106,13 +106,13 @@ final class PoisonJobSuspectTracker {
         };
     }
 
-    void onReturned(TimerOrMessageJob job, boolean isFinished) {
+    void onReturned(PendingTimerOrMessage job, boolean isFinished) {
         OfLane lane = laneOf(job);
         lane.finished += isFinished ? 1 : 0;
         lane.lastTried = job;
     }
 
-    private OfLane laneOf(TimerOrMessageJob job) {
+    private OfLane laneOf(PendingTimerOrMessage job) {
         return lanes.computeIfAbsent(job.lane(), absent -> new OfLane());
     }
 }

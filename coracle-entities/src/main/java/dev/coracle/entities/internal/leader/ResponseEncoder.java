@@ -2,10 +2,10 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.conversion.ValueConversion;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import dev.coracle.entities.internal.schema.SchemaVersion;
@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  */
 record ResponseEncoder(
         ShardSchemas schemas,
-        Input.Versioned caller,
+        ShardRequest.Versioned caller,
         String role,
         @Nullable ValueSchema current) {
-    static ResponseEncoder ofStates(ShardSchemas schemas, Input.Versioned caller) {
+    static ResponseEncoder ofStates(ShardSchemas schemas, ShardRequest.Versioned caller) {
         return new ResponseEncoder(schemas, caller, SchemaHistory.STATE, schemas.own.state.schema);
     }
 
     /** Returns the encoder for the result of a request that has run, or that was recognized as a retry. */
-    static ResponseEncoder ofResults(ShardSchemas schemas, Input.Versioned caller, byte[] request) {
+    static ResponseEncoder ofResults(ShardSchemas schemas, ShardRequest.Versioned caller, byte[] request) {
         String name = EntityRequestTypeRegistry.classOf(request);
         String untaggedName = caller.schema() == 0 ? name : schemas.untaggedNameOf(request);
         SchemaVersion.RequestClass own = schemas.own.classNamed(name);
@@ -43,19 +43,19 @@ record ResponseEncoder(
     }
 
     /** Returns the response that contains one stored value. */
-    Answer answer(byte[] stored) {
+    ShardResponse answer(byte[] stored) {
         return wrap(() -> encode(stored));
     }
 
     /** Returns the response that contains the given bytes, which consist of {@linkplain #encode encoded} values. */
-    Answer wrap(Supplier<byte[]> bytes) {
+    ShardResponse wrap(Supplier<byte[]> bytes) {
         try {
             ValueSchema untagged = caller.schema() == 0 ? untagged() : null;
             boolean needsShape = untagged != null && Arrays.hashCode(untagged.shape) != caller.shape();
-            return new Answer(bytes.get(), null, needsShape ? Objects.requireNonNull(untagged).shape : null);
+            return new ShardResponse(bytes.get(), null, needsShape ? Objects.requireNonNull(untagged).shape : null);
         } catch (IllegalArgumentException e) {
-            return Answer.of(Problem.of(
-                    Problem.Kind.UNDECODABLE,
+            return ShardResponse.of(RequestFailureReason.of(
+                    RequestFailureReason.Kind.UNDECODABLE,
                     "the " + role + " cannot be converted for this caller; upgrade the caller: " + e.getMessage()));
         }
     }

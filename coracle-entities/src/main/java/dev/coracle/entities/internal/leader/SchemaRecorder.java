@@ -8,7 +8,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.RecordedSchemas;
-import dev.coracle.entities.internal.schema.SchemaGuard;
+import dev.coracle.entities.internal.schema.SchemaDeploymentValidator;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
@@ -52,7 +52,7 @@ final class SchemaRecorder {
     boolean isRecorded(Turn<?, ?> turn) {
         RecordedSchemas recorded = schemas.recorded();
         return recorded.history.current() == schemas.own.id
-                && recorded.history.isTagged() == SchemaGuard.usesTags(recorded, turn.requiredLevel());
+                && recorded.history.isTagged() == SchemaDeploymentValidator.usesTags(recorded, turn.requiredLevel());
     }
 
     /**

@@ -2,15 +2,15 @@ package dev.coracle.entities.internal.leader;
 
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.EntityAdmin;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.ShardSchemas;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ public final class ShardBatchBuilder {
     private final SchemaRecorder recorder;
     private final String group;
     private final EntityHandlerRunner<?> rules;
-    private final HostServices services;
+    private final ServiceAndTaskHandlerRegistry services;
     private final ShardTaskRunner tasks;
     private final RowSource applied;
     private final PoisonJobCoordinator neighbours;
@@ -61,7 +61,7 @@ public final class ShardBatchBuilder {
             ShardSchemas schemas,
             String group,
             EntityHandlerRunner<?> rules,
-            HostServices services,
+            ServiceAndTaskHandlerRegistry services,
             ShardTaskRunner tasks,
             RowSource applied,
             PoisonJobCoordinator neighbours) {
@@ -76,7 +76,8 @@ public final class ShardBatchBuilder {
     }
 
     /** Returns the next batch, or an empty optional if there is nothing to do. */
-    public Optional<Input> next(ShardMetadata head, DecidingStateMachine.Turn<Input, Answer> turn) {
+    public Optional<ShardRequest> next(
+            ShardMetadata head, DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn) {
         UncommittedBatchState batch =
                 new UncommittedBatchState(applied, head, turn.now().toEpochMilli());
         if (!recorder.isRecorded(turn)) {
@@ -84,7 +85,7 @@ public final class ShardBatchBuilder {
             return batch.bytes() > 0 ? Optional.of(batch.toBatch()) : Optional.empty();
         }
         TimerAndMessageQueue queue = new TimerAndMessageQueue(batch);
-        PausedCommandClasses paused = new PausedCommandClasses(batch, neighbours.pausedInSetOf(group), schemas.own);
+        CommandPauseRegistry paused = new CommandPauseRegistry(batch, neighbours.pausedInSetOf(group), schemas.own);
         EntityCallRunner calls = new EntityCallRunner(
                 turn, batch, rules, new EntityAdminHandler(schemas, group, batch, queue, rules, paused), schemas);
         boolean isClosed = batch.fence.isClosed();
@@ -152,14 +153,14 @@ public final class ShardBatchBuilder {
         if (term.holdsAllJobs(jobs.turn())) {
             return false;
         }
-        TimerOrMessageJob suspect = jobs.firstSuspect();
+        PendingTimerOrMessage suspect = jobs.firstSuspect();
         if (suspect != null && jobs.turn().respondingPart() > 0.5 && term.tryBeginRetry(neighbours, group, nowMillis)) {
             jobs.mark(suspect);
         }
         if (suspect != null || term.yieldsTo(neighbours, nowMillis)) {
             return false;
         }
-        for (TimerOrMessageJob.Lane lane : TimerOrMessageJob.Lane.values()) {
+        for (PendingTimerOrMessage.Lane lane : PendingTimerOrMessage.Lane.values()) {
             sources.add(() -> jobs.step(lane));
         }
         return true;

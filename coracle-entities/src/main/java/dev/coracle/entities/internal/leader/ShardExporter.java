@@ -3,15 +3,15 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.ExportImportRequest.Step;
 import dev.coracle.entities.internal.format.ExportLine;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.TaggedValue;
-import dev.coracle.entities.internal.format.TransferRequest.Step;
-import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
@@ -50,7 +50,7 @@ final class ShardExporter {
     private final ShardSchemas schemas;
     private final UncommittedBatchState batch;
     private final boolean hasCurrentUntaggedCommands;
-    private final List<Listing.Item> items = new ArrayList<>();
+    private final List<ShardRowPage.Item> items = new ArrayList<>();
     private byte[] sortKey = {};
     private long bytes;
 
@@ -71,10 +71,10 @@ final class ShardExporter {
         }
         for (byte kind : SECTIONS.subList(SECTIONS.indexOf(cursor[0]), SECTIONS.size())) {
             from = from[0] == kind ? from : RowKeys.all(kind);
-            Listing found;
+            ShardRowPage found;
             do {
                 found = read(from, RowKeys.all(kind), ROWS_PER_SCAN, PAGE_BYTES);
-                for (Listing.Item item : found.items()) {
+                for (ShardRowPage.Item item : found.items()) {
                     setSortKey(item.row());
                     byte[] last = visit(item.row(), item.value(), false);
                     from = RowKeys.after(item.row());
@@ -106,7 +106,7 @@ final class ShardExporter {
         return new Step(items, cursor, 0, "");
     }
 
-    private Listing read(byte[] from, byte[] prefix, int limit, int fullBytes) {
+    private ShardRowPage read(byte[] from, byte[] prefix, int limit, int fullBytes) {
         return batch.rows.list(from, RowKeys.end(prefix), false, limit, fullBytes, (row, value) -> value);
     }
 
@@ -171,7 +171,7 @@ final class ShardExporter {
                 continue;
             }
             byte[] from = after != null && order == 0 ? RowKeys.after(after) : prefix;
-            Listing found = read(from, prefix, isShown ? MAX_SHOWN : Integer.MAX_VALUE, ENTITY_BYTES);
+            ShardRowPage found = read(from, prefix, isShown ? MAX_SHOWN : Integer.MAX_VALUE, ENTITY_BYTES);
             int count = 0;
             for (; count < found.items().size() && bytes < fullBytes; count++) {
                 addOwnedRow(key, table, prefix, found.items().get(count));
@@ -198,14 +198,14 @@ final class ShardExporter {
         return names;
     }
 
-    private void addOwnedRow(String key, String table, byte[] prefix, Listing.Item row) {
+    private void addOwnedRow(String key, String table, byte[] prefix, ShardRowPage.Item row) {
         if (RowKeys.isTask(prefix)) {
             addTask(key, RowKeys.nameOfTask(row.row()), StoredTask.CODEC.decode(row.value()));
             return;
         } else if (RowKeys.isTimer(prefix)) {
             String name = RowKeys.nameOfTimer(row.row());
             RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(row.value());
-            ExportLine.Parking parked = parking(batch.parking.get(new WorkId(key, timer.id())));
+            ExportLine.Parking parked = parking(batch.parking.get(new ParkedJobId(key, timer.id())));
             add(
                     key,
                     "the timer " + name,
@@ -335,7 +335,7 @@ final class ShardExporter {
 
     private void add(ExportLine.Item item) {
         byte[] encoded = ExportLine.CODEC.encode(item);
-        items.add(new Listing.Item(sortKey, encoded));
+        items.add(new ShardRowPage.Item(sortKey, encoded));
         bytes += sortKey.length + encoded.length;
     }
 }

@@ -4,16 +4,16 @@ import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.ExportImportRequest.Step;
 import dev.coracle.entities.internal.format.ExportLine;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.TaggedValue;
-import dev.coracle.entities.internal.format.TransferRequest.Step;
-import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
@@ -52,9 +52,14 @@ final class ShardImporter {
         int first = run.items() > 0 ? CLEARED.size() : CLEARED.indexOf(cursor[0]);
         for (byte kind : CLEARED.subList(first, CLEARED.size())) {
             byte[] from = cursor[0] == kind ? cursor : RowKeys.all(kind);
-            Listing found = batch.rows.list(
-                    from, RowKeys.end(RowKeys.all(kind)), false, ROWS_PER_CLEAR, Listing.FULL_BYTES, (key, row) -> row);
-            for (Listing.Item item : found.items()) {
+            ShardRowPage found = batch.rows.list(
+                    from,
+                    RowKeys.end(RowKeys.all(kind)),
+                    false,
+                    ROWS_PER_CLEAR,
+                    ShardRowPage.FULL_BYTES,
+                    (key, row) -> row);
+            for (ShardRowPage.Item item : found.items()) {
                 delete(item.row(), item.value());
                 from = RowKeys.after(item.row());
                 if (batch.bytes() >= Batch.FULL_BYTES) {
@@ -148,7 +153,7 @@ final class ShardImporter {
         batch.timers.put(row, new RowValueFormats.Timer(millisOf(timer.time()), id, command));
         if (timer.parked() != null) {
             batch.timerIndex.remove(millisOf(timer.time()), id);
-            park(new WorkId(timer.key(), id), timer.parked(), null, row);
+            park(new ParkedJobId(timer.key(), id), timer.parked(), null, row);
         }
     }
 
@@ -231,7 +236,7 @@ final class ShardImporter {
                 message.doublings());
         // Only the first of an entity's messages can be parked, whereas compensating commands are parked independently.
         if (message.parked() != null && (letter.reason() != null || !batch.lines.exists(message.key()))) {
-            park(new WorkId(message.key(), batch.nextId()), message.parked(), letter, null);
+            park(new ParkedJobId(message.key(), batch.nextId()), message.parked(), letter, null);
         } else {
             batch.lines.setAside(letter);
         }
@@ -242,7 +247,7 @@ final class ShardImporter {
         return schemas.writerOf(tagged, "", schemas.own.requests.schema).inline(tagged.value());
     }
 
-    private void park(WorkId id, ExportLine.Parking parked, @Nullable Letter letter, byte @Nullable [] timerRow) {
+    private void park(ParkedJobId id, ExportLine.Parking parked, @Nullable Letter letter, byte @Nullable [] timerRow) {
         String reason = EntityStringValidator.shortened(parked.reason(), MAX_REASON_CHARS);
         var failures = new RowValueFormats.Failures(
                 millisOf(parked.since()), Math.max(0, parked.attempts()), parked.endedLeaders(), reason);

@@ -5,13 +5,13 @@ import dev.coracle.effects.DecidingStateMachine.Turn;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.TaskHandler;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Progress.TaskCounts;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors.TaskCounts;
 import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TaskDefinition;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public final class ShardTaskRunner {
     private final ShardSchemas schemas;
     private final RowSource applied;
     private final Environment environment;
-    private final HostServices services;
+    private final ServiceAndTaskHandlerRegistry services;
     private final TaskOutcomeWriter outcomes;
 
     /** The attempts whose outcomes have not been applied, by task ID. */
@@ -55,7 +55,11 @@ public final class ShardTaskRunner {
     private volatile long wakeMillis;
 
     public ShardTaskRunner(
-            ShardSchemas schemas, String group, RowSource applied, Environment environment, HostServices services) {
+            ShardSchemas schemas,
+            String group,
+            RowSource applied,
+            Environment environment,
+            ServiceAndTaskHandlerRegistry services) {
         this.schemas = schemas;
         this.applied = applied;
         this.environment = environment;

@@ -1,16 +1,16 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.effects.DecidingStateMachine.Turn;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.EntityStringValidator;
+import dev.coracle.entities.internal.format.ExportImportRequest;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Listing;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.ParkedJobId;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardFence;
-import dev.coracle.entities.internal.format.TransferRequest;
-import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
@@ -20,56 +20,57 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Handles the requests that freeze, export and import a shard, on the shard's leader. */
-record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, PausedCommandClasses paused) {
+record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, CommandPauseRegistry paused) {
     /**
      * The number of items that a step handles even if its batch's time is up. Each step costs a log entry, so on a busy
      * host, smaller steps would spend most of their time on replication.
      */
     static final int MIN_STEP_ITEMS = 512;
 
-    Answer answer(TransferRequest request, Turn<?, ?> turn) {
-        if (request instanceof TransferRequest.SetFence && !schemas.usesTags()) {
+    ShardResponse answer(ExportImportRequest request, Turn<?, ?> turn) {
+        if (request instanceof ExportImportRequest.SetFence && !schemas.usesTags()) {
             return EntityAdminHandler.levelTooLow("freezing or importing", "would keep running commands");
         }
         try {
-            return new Answer(handle(request, turn), null, null);
+            return new ShardResponse(handle(request, turn), null, null);
         } catch (UncheckedIOException storageFailure) {
             throw storageFailure;
         } catch (IllegalStateException e) {
-            return Answer.of(Problem.refused("conflict", String.valueOf(e.getMessage())));
+            return ShardResponse.of(RequestFailureReason.refused("conflict", String.valueOf(e.getMessage())));
         } catch (RuntimeException e) {
             // A malformed request must not stop the replica.
-            return Answer.of(Problem.of(Problem.Kind.THREW, EntityStringValidator.describe(e)));
+            return ShardResponse.of(
+                    RequestFailureReason.of(RequestFailureReason.Kind.THREW, EntityStringValidator.describe(e)));
         }
     }
 
-    private byte[] handle(TransferRequest request, Turn<?, ?> turn) {
-        TransferRequest.Step step;
-        if (request instanceof TransferRequest.SetFence change) {
+    private byte[] handle(ExportImportRequest request, Turn<?, ?> turn) {
+        ExportImportRequest.Step step;
+        if (request instanceof ExportImportRequest.SetFence change) {
             setFence(change.expected(), change.next());
             return new byte[0];
-        } else if (request instanceof TransferRequest.ExportPage page) {
+        } else if (request instanceof ExportImportRequest.ExportPage page) {
             requireVersion(page.version());
             step = new ShardExporter(schemas, batch).page(page.cursor(), turn);
-        } else if (request instanceof TransferRequest.ShowEntity show) {
+        } else if (request instanceof ExportImportRequest.ShowEntity show) {
             requireVersion(show.version());
             step = new ShardExporter(schemas, batch).show(show.key());
-        } else if (request instanceof TransferRequest.ClearImport clear) {
+        } else if (request instanceof ExportImportRequest.ClearImport clear) {
             step = importer(clear.runId()).clear(clear.cursor());
-        } else if (request instanceof TransferRequest.ImportItems items) {
+        } else if (request instanceof ExportImportRequest.ImportItems items) {
             requireVersion(items.version());
             step = importer(items.runId()).store(items.first(), items.items(), turn);
         } else {
-            return TransferRequest.Status.CODEC.encode(status());
+            return ExportImportRequest.Status.CODEC.encode(status());
         }
-        return TransferRequest.Step.CODEC.encode(step);
+        return ExportImportRequest.Step.CODEC.encode(step);
     }
 
-    private TransferRequest.Status status() {
+    private ExportImportRequest.Status status() {
         Map<String, byte[]> current = schemas.own.roles(name -> name).stream()
                 .filter(SchemaVersion.Role::isStored)
                 .collect(Collectors.toMap(SchemaVersion.Role::name, role -> role.schema().bytes));
-        return new TransferRequest.Status(
+        return new ExportImportRequest.Status(
                 batch.fence,
                 schemas.own.id,
                 current,
@@ -118,7 +119,7 @@ record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, P
      * can then deliver all their messages without backpressure, and an export finds the messages sorted by entity.
      */
     static boolean queueReceivedMessage(UncommittedBatchState batch) {
-        Listing.Item first = batch.fence.isImporting() ? null : batch.inbox.first();
+        ShardRowPage.Item first = batch.fence.isImporting() ? null : batch.inbox.first();
         if (first == null) {
             return false;
         }
@@ -128,7 +129,7 @@ record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, P
             // A compensating command never waits behind a parked message.
             var failures = new RowValueFormats.Failures(batch.nowMillis, 0, 0, "it arrived during a freeze");
             batch.parking.put(
-                    new WorkId(letter.to(), batch.nextId()),
+                    new ParkedJobId(letter.to(), batch.nextId()),
                     new RowValueFormats.Parked(batch.nowMillis, false, failures, letter, null));
         } else {
             batch.lines.setAside(letter);

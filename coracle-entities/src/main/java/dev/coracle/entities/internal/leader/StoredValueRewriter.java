@@ -5,12 +5,12 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.MigrationProgress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.RecordedSchemas;
@@ -84,8 +84,9 @@ final class StoredValueRewriter {
             }
             while (cursor[0] == kind) {
                 byte[] end = RowKeys.end(RowKeys.all(kind));
-                Listing found = batch.rows.list(cursor, end, false, ROWS_PER_SCAN, Batch.FULL_BYTES, (key, row) -> row);
-                for (Listing.Item item : found.items()) {
+                ShardRowPage found =
+                        batch.rows.list(cursor, end, false, ROWS_PER_SCAN, Batch.FULL_BYTES, (key, row) -> row);
+                for (ShardRowPage.Item item : found.items()) {
                     visit(item.row(), item.value());
                     cursor = RowKeys.after(item.row());
                     scanned++;

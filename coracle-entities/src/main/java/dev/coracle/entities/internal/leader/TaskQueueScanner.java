@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.services.TaskConcurrencyLimit;
 import java.util.Arrays;
@@ -38,7 +38,7 @@ final class TaskQueueScanner {
         if (dueMillis > nowMillis) {
             return new byte[0];
         }
-        List<Listing.Item> first = applied.list(position, RowKeys.end(prefix), false, 1, 1, (key, row) -> row)
+        List<ShardRowPage.Item> first = applied.list(position, RowKeys.end(prefix), false, 1, 1, (key, row) -> row)
                 .items();
         position = first.isEmpty() ? RowKeys.end(prefix) : first.get(0).row();
         dueMillis = first.isEmpty() ? Long.MAX_VALUE : RowKeys.numberAt(position, prefix.length);

@@ -1,10 +1,10 @@
 package dev.coracle.entities.internal.leader;
 
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
-import dev.coracle.entities.internal.format.WorkId;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.work.DueTimeIndex;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.util.Objects;
@@ -42,7 +42,7 @@ final class TimerAndMessageQueue {
         return Math.min(1000L << Math.min(earlierFailures, 20), MAX_BACKOFF_MILLIS);
     }
 
-    DueTimeIndex indexOf(TimerOrMessageJob.Lane lane) {
+    DueTimeIndex indexOf(PendingTimerOrMessage.Lane lane) {
         return switch (lane) {
             case LINES -> batch.lineIndex;
             case TIMERS -> batch.timerIndex;
@@ -53,31 +53,31 @@ final class TimerAndMessageQueue {
     }
 
     @Nullable
-    TimerOrMessageJob first(TimerOrMessageJob.Lane lane) {
-        if (lane == TimerOrMessageJob.Lane.INBOX) {
+    PendingTimerOrMessage first(PendingTimerOrMessage.Lane lane) {
+        if (lane == PendingTimerOrMessage.Lane.INBOX) {
             return firstReceived();
         }
-        byte[] row = lane == TimerOrMessageJob.Lane.LINES
+        byte[] row = lane == PendingTimerOrMessage.Lane.LINES
                 ? batch.lines.firstReady()
                 : indexOf(lane).firstDueRow();
         return row == null ? null : Objects.requireNonNull(at(row), "an index names a row that does not exist");
     }
 
-    void skipFirst(TimerOrMessageJob.Lane lane) {
+    void skipFirst(PendingTimerOrMessage.Lane lane) {
         indexOf(lane).skipFirst();
         hasSkipped = true;
     }
 
-    private @Nullable TimerOrMessageJob firstReceived() {
-        Listing.Item first = batch.inbox.first();
+    private @Nullable PendingTimerOrMessage firstReceived() {
+        ShardRowPage.Item first = batch.inbox.first();
         return first == null
                 ? null
-                : TimerOrMessageJob.of(
+                : PendingTimerOrMessage.of(
                         first.row(), RowKeys.numberAt(first.row(), 1), RowValueFormats.LETTER.decode(first.value()));
     }
 
     @Nullable
-    TimerOrMessageJob at(byte[] row) {
+    PendingTimerOrMessage at(byte[] row) {
         byte[] value = batch.rows.get(row);
         if (value == null) {
             return null;
@@ -85,24 +85,24 @@ final class TimerAndMessageQueue {
         return switch (row[0]) {
             case RowKeys.INBOX -> firstReceived();
             case RowKeys.WAITING ->
-                TimerOrMessageJob.of(row, RowKeys.numberOf(row), RowValueFormats.LETTER.decode(value));
+                PendingTimerOrMessage.of(row, RowKeys.numberOf(row), RowValueFormats.LETTER.decode(value));
             case RowKeys.PARKED -> parked(row, value);
             default -> {
                 RowValueFormats.Timer timer = RowValueFormats.TIMER.decode(value);
-                yield new TimerOrMessageJob(
+                yield new PendingTimerOrMessage(
                         row, timer.id(), timer.timeMillis(), RowKeys.entityOf(row), timer.command(), null, row, null);
             }
         };
     }
 
-    TimerOrMessageJob parked(byte[] row, byte[] value) {
+    PendingTimerOrMessage parked(byte[] row, byte[] value) {
         RowValueFormats.Parked work = RowValueFormats.PARKED.decode(value);
         Letter letter = work.letter();
         byte[] command = letter != null
                 ? letter.command()
                 : Objects.requireNonNull(at(Objects.requireNonNull(work.timerRow())))
                         .command();
-        return new TimerOrMessageJob(
+        return new PendingTimerOrMessage(
                 row,
                 RowKeys.numberOf(row),
                 work.retryMillis() % RowValueFormats.Parked.PAUSED_MILLIS,
@@ -113,7 +113,7 @@ final class TimerAndMessageQueue {
                 work);
     }
 
-    void remove(TimerOrMessageJob job) {
+    void remove(PendingTimerOrMessage job) {
         byte[] timerRow = job.timerRow();
         if (timerRow != null) {
             batch.timers.remove(timerRow);
@@ -130,7 +130,7 @@ final class TimerAndMessageQueue {
      * Sets a failed timer or message aside for a retry with exponential backoff. Also resets its count of suspected
      * leader crashes, because this attempt ended without a crash.
      */
-    void park(TimerOrMessageJob job, String reason) {
+    void park(PendingTimerOrMessage job, String reason) {
         RowValueFormats.Failures before = failuresOf(job);
         put(
                 job,
@@ -142,7 +142,7 @@ final class TimerAndMessageQueue {
      * Sets a timer or message aside as suspected of causing a crash, because the previous leader started it and did not
      * finish.
      */
-    void parkAsSuspect(TimerOrMessageJob job) {
+    void parkAsSuspect(PendingTimerOrMessage job) {
         RowValueFormats.Failures before = failuresOf(job);
         put(
                 job,
@@ -158,9 +158,9 @@ final class TimerAndMessageQueue {
      * Sets a timer or message aside until its command class is resumed. Paused items stay ordered by due time, except
      * that those suspected of causing a crash come first.
      */
-    void parkAsPaused(TimerOrMessageJob job, int level) {
-        if (job.lane() == TimerOrMessageJob.Lane.PAUSED) {
-            skipFirst(TimerOrMessageJob.Lane.PAUSED);
+    void parkAsPaused(PendingTimerOrMessage job, int level) {
+        if (job.lane() == PendingTimerOrMessage.Lane.PAUSED) {
+            skipFirst(PendingTimerOrMessage.Lane.PAUSED);
         } else if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
             put(job, batch.nowMillis + RECHECK_MILLIS, failuresOf(job));
         } else {
@@ -169,7 +169,7 @@ final class TimerAndMessageQueue {
         }
     }
 
-    private RowValueFormats.Failures failuresOf(TimerOrMessageJob job) {
+    private RowValueFormats.Failures failuresOf(PendingTimerOrMessage job) {
         RowValueFormats.Parked parked = job.parked();
         return parked != null
                 ? parked.failures()
@@ -177,13 +177,13 @@ final class TimerAndMessageQueue {
                         batch.nowMillis, 0, 0, "its command class was paused when it became due");
     }
 
-    private void put(TimerOrMessageJob job, long retryMillis, RowValueFormats.Failures failures) {
-        WorkId id = job.workId();
-        if (job.lane() == TimerOrMessageJob.Lane.TIMERS) {
+    private void put(PendingTimerOrMessage job, long retryMillis, RowValueFormats.Failures failures) {
+        ParkedJobId id = job.workId();
+        if (job.lane() == PendingTimerOrMessage.Lane.TIMERS) {
             batch.timerIndex.remove(job.dueMillis(), job.id());
         } else if (job.parked() == null) {
             remove(job);
-            id = new WorkId(job.key(), batch.nextId());
+            id = new ParkedJobId(job.key(), batch.nextId());
         }
         batch.parking.put(id, new RowValueFormats.Parked(retryMillis, false, failures, job.letter(), job.timerRow()));
     }

@@ -3,8 +3,8 @@ package dev.coracle.entities.internal.leader;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Problem;
-import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
@@ -23,7 +23,7 @@ record TimerAndMessageRunner(
         TimerAndMessageQueue jobs,
         EntityHandlerRunner<?> rules,
         PoisonJobSuspectTracker suspects,
-        PausedCommandClasses paused,
+        CommandPauseRegistry paused,
         JobQueueScanCursors cursors) {
     /** The outcome of trying to run a timer or message. */
     private enum Outcome {
@@ -42,16 +42,16 @@ record TimerAndMessageRunner(
      * @return true if the item is suspected of causing a crash, in which case nothing else may run in this batch
      */
     boolean resolveMark() {
-        Progress.Mark mark = batch.mark;
+        ShardCountersAndCursors.Mark mark = batch.mark;
         batch.mark = null;
-        TimerOrMessageJob job = mark == null ? null : jobs.at(mark.row());
+        PendingTimerOrMessage job = mark == null ? null : jobs.at(mark.row());
         if (mark == null || job == null || job.id() != mark.id() || isOrphan(job)) {
             return false;
         }
         if (mark.term() != turn.term()) {
             jobs.parkAsSuspect(job);
             if (job.isSuspect()) {
-                paused.pause(job.commandClass(), Progress.Suspicion.PAUSED_AUTOMATICALLY);
+                paused.pause(job.commandClass(), ShardCountersAndCursors.Suspicion.PAUSED_AUTOMATICALLY);
             }
             return true;
         }
@@ -74,10 +74,11 @@ record TimerAndMessageRunner(
      * others run, since they could trigger the same bug.
      */
     @Nullable
-    TimerOrMessageJob firstSuspect() {
-        for (TimerOrMessageJob.Lane lane :
-                new TimerOrMessageJob.Lane[] {TimerOrMessageJob.Lane.RETRIES, TimerOrMessageJob.Lane.PAUSED}) {
-            TimerOrMessageJob job = jobs.first(lane);
+    PendingTimerOrMessage firstSuspect() {
+        for (PendingTimerOrMessage.Lane lane :
+                new PendingTimerOrMessage.Lane[] {PendingTimerOrMessage.Lane.RETRIES, PendingTimerOrMessage.Lane.PAUSED
+                }) {
+            PendingTimerOrMessage job = jobs.first(lane);
             if (job != null && job.isSuspect()) {
                 if (!paused.includes(job) && !isOrphan(job)) {
                     return job;
@@ -95,15 +96,15 @@ record TimerAndMessageRunner(
      * Handles the first timer or message in the given queue. Returns true if the caller may continue with the queue's
      * next item before it proposes the current batch of changes.
      */
-    boolean step(TimerOrMessageJob.Lane lane) {
-        TimerOrMessageJob job = jobs.first(lane);
+    boolean step(PendingTimerOrMessage.Lane lane) {
+        PendingTimerOrMessage job = jobs.first(lane);
         if (job == null) {
             return false;
         }
         Letter letter = job.letter();
         if (isOrphan(job)) {
             jobs.remove(job);
-        } else if (lane == TimerOrMessageJob.Lane.INBOX
+        } else if (lane == PendingTimerOrMessage.Lane.INBOX
                 && letter != null
                 && letter.reason() == null
                 && batch.lines.exists(job.key())) {
@@ -123,9 +124,9 @@ record TimerAndMessageRunner(
     }
 
     /** Runs a job, or passes over it if it cannot run. Returns false if the job holds up its queue. */
-    private boolean runOrSkip(TimerOrMessageJob job, TimerOrMessageJob.Lane lane) {
+    private boolean runOrSkip(PendingTimerOrMessage job, PendingTimerOrMessage.Lane lane) {
         Outcome outcome = maybeRun(job);
-        boolean isInInbox = lane == TimerOrMessageJob.Lane.INBOX;
+        boolean isInInbox = lane == PendingTimerOrMessage.Lane.INBOX;
         // A message that lacks capacity must stay in the inbox, because a full inbox is what slows the senders down.
         if (outcome == Outcome.NO_CAPACITY && (isInInbox || !cursors.isOutage)) {
             return false;
@@ -144,24 +145,24 @@ record TimerAndMessageRunner(
      * in the next batch. If the leader then crashes, its successor knows which item was running. Does nothing if the
      * batch already has a marker.
      */
-    void mark(TimerOrMessageJob job) {
+    void mark(PendingTimerOrMessage job) {
         if (batch.mark == null) {
-            batch.mark = new Progress.Mark(
+            batch.mark = new ShardCountersAndCursors.Mark(
                     turn.term(),
                     job.row(),
                     job.id(),
-                    new Progress.Suspicion(job.commandClass(), job.endedLeaders() + 1, batch.nowMillis));
+                    new ShardCountersAndCursors.Suspicion(job.commandClass(), job.endedLeaders() + 1, batch.nowMillis));
         }
     }
 
-    private boolean isOrphan(TimerOrMessageJob job) {
+    private boolean isOrphan(PendingTimerOrMessage job) {
         byte[] timerRow = job.timerRow();
         return timerRow != null && !batch.timers.hasOwner(timerRow);
     }
 
-    private Outcome maybeRun(TimerOrMessageJob job) {
+    private Outcome maybeRun(PendingTimerOrMessage job) {
         CommandChangeBuffer draft = new CommandChangeBuffer(batch);
-        Problem problem = rules.run(
+        RequestFailureReason problem = rules.run(
                         new EntityHandlerRunner.Order(
                                 job.key(),
                                 job.command(),
@@ -193,7 +194,7 @@ record TimerAndMessageRunner(
         return Outcome.FINISHED;
     }
 
-    private boolean maybeRefuse(TimerOrMessageJob job, Problem reason) {
+    private boolean maybeRefuse(PendingTimerOrMessage job, RequestFailureReason reason) {
         Optional<Batch.Send> refund =
                 Optional.ofNullable(job.letter()).flatMap(letter -> rules.refundOf(letter, reason));
         if (refund.isPresent() && turn.roomBytes() == 0) {

@@ -7,12 +7,12 @@ import dev.coracle.effects.Returned;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.client.EntityShardRouter;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
-import dev.coracle.entities.internal.format.Problem;
-import dev.coracle.entities.internal.services.DetachedEnvironment;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class InProcessTestShards {
     private static final int MAX_ROUNDS = 100_000;
 
-    public final HostServices services = new HostServices();
+    public final ServiceAndTaskHandlerRegistry services = new ServiceAndTaskHandlerRegistry();
 
     private final Map<String, LocalShard> shards = new LinkedHashMap<>();
     private final Queue<Runnable> deliveries = new ArrayDeque<>();
@@ -124,17 +124,20 @@ public final class InProcessTestShards {
     private final class LocalShard implements EntityShardRouter.Shard {
         private final InMemoryShard machine;
         private final Queue<TestShardBatchContext.LocalCall> calls = new ArrayDeque<>();
-        private final RecordingEffects<Input> log = new RecordingEffects<>(Instant.EPOCH);
+        private final RecordingEffects<ShardRequest> log = new RecordingEffects<>(Instant.EPOCH);
         private Instant wakeAt = Instant.MAX;
 
         LocalShard(EntityType<?> type) {
             machine = new InMemoryShard(type, type.name() + "/0");
-            machine.setEnvironment(new DetachedEnvironment(services, () -> now, taskAttempts::add, now));
+            machine.setEnvironment(new UnitTestShardEnvironment(services, () -> now, taskAttempts::add, now));
         }
 
         @Override
         public <T extends @Nullable Object> CompletableFuture<T> call(
-                Input request, DecidingStateMachine.Mode mode, @Nullable Duration timeout, Function<Answer, T> reader) {
+                ShardRequest request,
+                DecidingStateMachine.Mode mode,
+                @Nullable Duration timeout,
+                Function<ShardResponse, T> reader) {
             try {
                 return CompletableFuture.completedFuture(reader.apply(answer(request, mode)));
             } catch (RaftException e) {
@@ -142,11 +145,12 @@ public final class InProcessTestShards {
             }
         }
 
-        private Answer answer(Input request, DecidingStateMachine.Mode mode) {
-            int bytes = Input.CODEC.encode(request).length;
+        private ShardResponse answer(ShardRequest request, DecidingStateMachine.Mode mode) {
+            int bytes = ShardRequest.CODEC.encode(request).length;
             if (bytes > Batch.MAX_BYTES) {
-                return Answer.of(Problem.of(
-                        Problem.Kind.TOO_LARGE, "command: " + bytes + " bytes, must not exceed " + Batch.MAX_BYTES));
+                return ShardResponse.of(RequestFailureReason.of(
+                        RequestFailureReason.Kind.TOO_LARGE,
+                        "command: " + bytes + " bytes, must not exceed " + Batch.MAX_BYTES));
             }
             if (mode == DecidingStateMachine.Mode.QUERY) {
                 return machine.query(request);
@@ -178,7 +182,7 @@ public final class InProcessTestShards {
                                 message.letter()))
                         .ifPresent(refund -> machine.apply(refund, log));
             } else {
-                recipient.machine.apply(Input.CODEC.decode(message.letter()), recipient.log);
+                recipient.machine.apply(ShardRequest.CODEC.decode(message.letter()), recipient.log);
             }
         }
     }

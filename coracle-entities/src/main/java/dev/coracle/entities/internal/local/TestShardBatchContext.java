@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.local;
 
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Queue;
@@ -12,20 +12,20 @@ import org.jspecify.annotations.Nullable;
  * A test stub for the environment in which a shard processes one batch of requests. In this stub, the shard always
  * stays the leader and has unlimited capacity. Its events, messages and timers are never suspended.
  */
-public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, Answer> {
+public class TestShardBatchContext implements DecidingStateMachine.Turn<ShardRequest, ShardResponse> {
     /** A call that stores its response for the test to read. */
-    public static final class LocalCall implements DecidingStateMachine.Call<Input, Answer> {
-        private final Input request;
+    public static final class LocalCall implements DecidingStateMachine.Call<ShardRequest, ShardResponse> {
+        private final ShardRequest request;
         private final DecidingStateMachine.Mode mode;
-        private @Nullable Answer answer;
+        private @Nullable ShardResponse answer;
 
-        public LocalCall(Input request, DecidingStateMachine.Mode mode) {
+        public LocalCall(ShardRequest request, DecidingStateMachine.Mode mode) {
             this.request = request;
             this.mode = mode;
         }
 
         @Override
-        public Input request() {
+        public ShardRequest request() {
             return request;
         }
 
@@ -35,7 +35,7 @@ public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, A
         }
 
         @Override
-        public void answer(Answer value) {
+        public void answer(ShardResponse value) {
             answer = value;
         }
 
@@ -45,7 +45,7 @@ public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, A
         }
 
         /** Returns the response, or empty if the call has not run or was refused because the shard was full. */
-        public Optional<Answer> outcome() {
+        public Optional<ShardResponse> outcome() {
             return Optional.ofNullable(answer);
         }
     }
@@ -62,7 +62,7 @@ public class TestShardBatchContext implements DecidingStateMachine.Turn<Input, A
     }
 
     @Override
-    public Optional<DecidingStateMachine.Call<Input, Answer>> nextCall() {
+    public Optional<DecidingStateMachine.Call<ShardRequest, ShardResponse>> nextCall() {
         return Optional.ofNullable(calls.poll());
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.rows;
 
 import dev.coracle.Codec;
-import dev.coracle.entities.internal.format.Listing;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -34,10 +34,10 @@ public interface RowSource {
     /**
      * Reads the rows of a range up to a count or size limit. Each value is replaced by the result of {@code mapper}.
      */
-    default Listing list(
+    default ShardRowPage list(
             byte[] from, byte[] end, boolean descending, int limit, long fullBytes, BinaryOperator<byte[]> mapper) {
         class Collector implements BiPredicate<byte[], byte[]> {
-            final List<Listing.Item> items = new ArrayList<>();
+            final List<ShardRowPage.Item> items = new ArrayList<>();
             long bytes;
             boolean hasMore;
 
@@ -46,7 +46,7 @@ public interface RowSource {
                 hasMore = items.size() == limit || bytes >= fullBytes;
                 if (!hasMore) {
                     byte[] kept = mapper.apply(key, value);
-                    items.add(new Listing.Item(key, kept));
+                    items.add(new ShardRowPage.Item(key, kept));
                     bytes += key.length + kept.length;
                 }
                 return !hasMore;
@@ -56,6 +56,6 @@ public interface RowSource {
         if (Arrays.compareUnsigned(from, end) < 0) {
             scan(from, end, descending, found);
         }
-        return new Listing(found.items, found.hasMore);
+        return new ShardRowPage(found.items, found.hasMore);
     }
 }

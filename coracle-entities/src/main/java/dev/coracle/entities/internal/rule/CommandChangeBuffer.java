@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.rule;
 
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
@@ -103,7 +103,7 @@ public final class CommandChangeBuffer {
         long all = rows.bytes() + outgoing.bytes() + otherBytes - Math.min(tagBytes, MAX_FREE_TAG_BYTES);
         if (all > Batch.MAX_COMMAND_BYTES) {
             throw scope.fail(
-                    Problem.Kind.TOO_LARGE,
+                    RequestFailureReason.Kind.TOO_LARGE,
                     "the command's rows, effects and kept result: " + all + " bytes, must not exceed "
                             + Batch.MAX_COMMAND_BYTES
                             + ". Nothing is changed; keep what grows in a table, and divide the work among several commands");

@@ -5,18 +5,18 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.Query;
 import dev.coracle.entities.Refusal;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.VersionedCodec;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.IntSupplier;
@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the application's commands and queries for one shard. Anything that they throw becomes a {@link Problem}, except
+ * Runs the application's commands and queries for one shard. Anything that they throw becomes a {@link RequestFailureReason}, except
  * storage failures, which propagate. Used only on the applier thread.
  */
 public final class EntityHandlerRunner<S> {
@@ -45,12 +45,12 @@ public final class EntityHandlerRunner<S> {
             byte[] command,
             boolean hasCaller,
             boolean keepsResult,
-            @Nullable Problem refundReason,
+            @Nullable RequestFailureReason refundReason,
             IntSupplier requiredVersion) {}
 
     private final EntitySchema<S> schema;
     private final ShardSchemas schemas;
-    private final HostServices services;
+    private final ServiceAndTaskHandlerRegistry services;
     private final Supplier<UUID> uniqueIds;
     private final String group;
     private final String ownShards;
@@ -60,7 +60,7 @@ public final class EntityHandlerRunner<S> {
             EntitySchema<S> schema,
             ShardSchemas schemas,
             String group,
-            HostServices services,
+            ServiceAndTaskHandlerRegistry services,
             Supplier<UUID> uniqueIds) {
         this.services = services;
         this.uniqueIds = uniqueIds;
@@ -75,21 +75,21 @@ public final class EntityHandlerRunner<S> {
      * response reports no problem. The result in the response is tagged with the ID of its schema.
      */
     @SuppressWarnings("unchecked") // The schema ensures that commands use state type S.
-    public Answer run(Order order, CommandChangeBuffer draft) {
+    public ShardResponse run(Order order, CommandChangeBuffer draft) {
         return guarded(draft.scope, order.key, () -> {
             Object request = decode(order.command, order.key, draft.scope);
             Object result = ((Command<S, ?>) request)
                     .run(new EntityWriter<>(schema, schemas, services, uniqueIds, ownShards, order, draft));
-            Answer answer = order.hasCaller ? answerOf(request, result, draft.scope) : Answer.EMPTY;
+            ShardResponse answer = order.hasCaller ? answerOf(request, result, draft.scope) : ShardResponse.EMPTY;
             draft.charge(order.keepsResult ? answer.value().length - TaggedValue.ID_TAG_BYTES : 0);
             return answer;
         });
     }
 
     @SuppressWarnings("unchecked") // The schema ensures that queries use state type S.
-    public Answer run(Input.Ask ask, RowSource applied) {
+    public ShardResponse run(ShardRequest.Ask ask, RowSource applied) {
         HandlerExecutionScope scope = new HandlerExecutionScope(applied);
-        Answer answer = guarded(scope, ask.key(), () -> {
+        ShardResponse answer = guarded(scope, ask.key(), () -> {
             Object request = decode(ask.query(), ask.key(), scope);
             return answerOf(
                     request,
@@ -106,7 +106,7 @@ public final class EntityHandlerRunner<S> {
      * Returns the message that carries a refused message's compensating command back to its sender, or empty if the
      * message has no compensating command.
      */
-    public Optional<Batch.Send> refundOf(Letter letter, Problem reason) {
+    public Optional<Batch.Send> refundOf(Letter letter, RequestFailureReason reason) {
         return letter.returned(schema.name(), reason)
                 .map(refund -> Batch.Send.of(
                         letter.fromShards().isEmpty() ? ownShards : letter.fromShards(), letter.fromType(), refund));
@@ -117,20 +117,20 @@ public final class EntityHandlerRunner<S> {
         return scope.decode(() -> schemas.decodeRequest(request), "request", key, description -> {});
     }
 
-    private Answer answerOf(Object request, @Nullable Object result, HandlerExecutionScope scope) {
+    private ShardResponse answerOf(Object request, @Nullable Object result, HandlerExecutionScope scope) {
         VersionedCodec results = schemas.own.classOf(request).result();
         byte[] bytes = results.plain.encode(result);
         if (bytes.length > MAX_READ_BYTES) {
             throw scope.fail(
-                    Problem.Kind.TOO_LARGE,
+                    RequestFailureReason.Kind.TOO_LARGE,
                     "the " + results.plain.role() + ": " + bytes.length + " bytes, must not exceed " + MAX_READ_BYTES
                             + ". Nothing is changed; return it in pages");
         }
-        return new Answer(TaggedValue.byId(results.schema.id, bytes), null, null);
+        return new ShardResponse(TaggedValue.byId(results.schema.id, bytes), null, null);
     }
 
-    private Answer guarded(HandlerExecutionScope scope, String key, Supplier<Answer> rule) {
-        Answer answer = Answer.EMPTY;
+    private ShardResponse guarded(HandlerExecutionScope scope, String key, Supplier<ShardResponse> rule) {
+        ShardResponse answer = ShardResponse.EMPTY;
         Throwable thrown = null;
         scope.enter();
         try {
@@ -138,22 +138,23 @@ public final class EntityHandlerRunner<S> {
         } catch (Throwable e) {
             thrown = e;
         }
-        Problem problem = scope.leave();
+        RequestFailureReason problem = scope.leave();
         if (problem != null) {
-            return Answer.of(problem);
+            return ShardResponse.of(problem);
         }
         if (thrown instanceof Refusal refusal) {
-            return Answer.of(Problem.refused(refusal.code(), refusal.getMessage()));
+            return ShardResponse.of(RequestFailureReason.refused(refusal.code(), refusal.getMessage()));
         }
         if (thrown instanceof Entities.InvalidKeyException) {
             // Report an invalid key as its own kind of problem. If it were reported as a refusal, a timer or message
             // that caused it would be dropped silently.
-            return Answer.of(Problem.of(Problem.Kind.INVALID_KEY, String.valueOf(thrown.getMessage())));
+            return ShardResponse.of(RequestFailureReason.of(
+                    RequestFailureReason.Kind.INVALID_KEY, String.valueOf(thrown.getMessage())));
         }
         if (thrown != null) {
             log(key, thrown);
-            return Answer.of(
-                    Problem.of(Problem.Kind.THREW, "the rule threw " + EntityStringValidator.describe(thrown)));
+            return ShardResponse.of(RequestFailureReason.of(
+                    RequestFailureReason.Kind.THREW, "the rule threw " + EntityStringValidator.describe(thrown)));
         }
         return answer;
     }

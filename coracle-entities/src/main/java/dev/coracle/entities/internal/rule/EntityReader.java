@@ -10,7 +10,7 @@ import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,7 @@ class EntityReader<S> implements EntityView<S> {
     final EntitySchema<S> schema;
     final ShardSchemas schemas;
     final HandlerExecutionScope scope;
-    private final HostServices services;
+    private final ServiceAndTaskHandlerRegistry services;
     private final RowSource rows;
     private final String key;
 
@@ -29,7 +29,7 @@ class EntityReader<S> implements EntityView<S> {
     EntityReader(
             EntitySchema<S> schema,
             ShardSchemas schemas,
-            HostServices services,
+            ServiceAndTaskHandlerRegistry services,
             String key,
             HandlerExecutionScope scope,
             RowSource rows) {

@@ -4,9 +4,9 @@ import dev.coracle.entities.Page;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Listing;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
@@ -122,11 +122,11 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
     private Page<K, V> read(int limit, boolean descending) {
         place.check.run();
         EntityStringValidator.checkLimit(limit);
-        Listing found = place.rows.list(
+        ShardRowPage found = place.rows.list(
                 from, end, descending, limit, EntityHandlerRunner.MAX_READ_BYTES, (key, value) -> value);
         if (found.hasMore() && found.items().size() < limit) {
             throw place.scope.fail(
-                    Problem.Kind.TOO_LARGE,
+                    RequestFailureReason.Kind.TOO_LARGE,
                     "limit: " + limit + " rows of \"" + place.table + "\" must not exceed "
                             + EntityHandlerRunner.MAX_READ_BYTES + " bytes, which "
                             + found.items().size() + " have; read fewer at once");

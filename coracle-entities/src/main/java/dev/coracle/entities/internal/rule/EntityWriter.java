@@ -10,7 +10,7 @@ import dev.coracle.entities.Task;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
@@ -18,7 +18,7 @@ import dev.coracle.entities.internal.format.TaggedValue;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.schema.ShardSchemas;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,7 +39,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
     EntityWriter(
             EntitySchema<S> schema,
             ShardSchemas schemas,
-            HostServices services,
+            ServiceAndTaskHandlerRegistry services,
             Supplier<UUID> uniqueIds,
             String ownShards,
             EntityHandlerRunner.Order order,
@@ -124,7 +124,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         }
         if (!schemas.usesTags()) {
             throw scope.fail(
-                    Problem.Kind.THREW,
+                    RequestFailureReason.Kind.THREW,
                     "tasks need level 9, because a leader of an earlier release would not run them. Upgrade all hosts, and"
                             + " run `coracle cluster require --level 9`");
         }
@@ -178,7 +178,7 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         Batch.Send message = Batch.Send.of(isOwnType ? ownShards : type.name(), type.name(), letter);
         if (message.letter().length > Letter.MAX_BYTES) {
             throw scope.fail(
-                    Problem.Kind.TOO_LARGE,
+                    RequestFailureReason.Kind.TOO_LARGE,
                     "message and refund: " + message.letter().length + " bytes, must not exceed " + Letter.MAX_BYTES
                             + ". Nothing is changed; send several smaller ones");
         }
@@ -190,6 +190,6 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
 
     @Override
     public Optional<Refusal> refundReason() {
-        return Optional.ofNullable(order.refundReason()).map(Problem::refusal);
+        return Optional.ofNullable(order.refundReason()).map(RequestFailureReason::refusal);
     }
 }

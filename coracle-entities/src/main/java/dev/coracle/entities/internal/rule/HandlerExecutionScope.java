@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.rule;
 
 import dev.coracle.entities.internal.format.EntityStringValidator;
-import dev.coracle.entities.internal.format.Problem;
+import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.rows.RowSource;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import java.io.UncheckedIOException;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -18,7 +18,7 @@ public final class HandlerExecutionScope implements RowSource {
     private static final ThreadLocal<@Nullable HandlerExecutionScope> CURRENT = new ThreadLocal<>();
 
     private final RowSource rows;
-    private @Nullable Problem problem;
+    private @Nullable RequestFailureReason problem;
     private @Nullable UncheckedIOException storageFailure;
     private @Nullable Class<?> awaitedService;
 
@@ -47,7 +47,7 @@ public final class HandlerExecutionScope implements RowSource {
      * null if there was none. If reading from storage failed, rethrows that failure instead.
      */
     @Nullable
-    Problem leave() {
+    RequestFailureReason leave() {
         CURRENT.set(null);
         // Clear the interrupt flag, so that one command cannot affect the next.
         Thread.interrupted();
@@ -64,16 +64,18 @@ public final class HandlerExecutionScope implements RowSource {
     }
 
     /** Returns a service of the host. Fails the execution if the service is missing or is not ready. */
-    <T> T service(Class<T> type, HostServices services) {
+    <T> T service(Class<T> type, ServiceAndTaskHandlerRegistry services) {
         requireInside();
         if (!services.isReady(type)) {
             awaitedService = type;
-            throw fail(Problem.Kind.UNDECODABLE, "the leader has not finished creating the service " + type.getName());
+            throw fail(
+                    RequestFailureReason.Kind.UNDECODABLE,
+                    "the leader has not finished creating the service " + type.getName());
         }
         T service = services.service(type);
         if (service == null) {
             throw fail(
-                    Problem.Kind.THREW,
+                    RequestFailureReason.Kind.THREW,
                     "service: the leader has no " + type.getName()
                             + "; register one with EntityHost.service or TestEntities.service, or declare it as a bean");
         }
@@ -86,9 +88,9 @@ public final class HandlerExecutionScope implements RowSource {
     }
 
     /** Marks the execution as failed, and returns an exception to throw in order to end it. */
-    RuntimeException fail(Problem.Kind kind, String text) {
+    RuntimeException fail(RequestFailureReason.Kind kind, String text) {
         if (problem == null) {
-            problem = Problem.of(kind, text);
+            problem = RequestFailureReason.of(kind, text);
         }
         return new IllegalStateException(text);
     }
@@ -108,7 +110,7 @@ public final class HandlerExecutionScope implements RowSource {
                     + EntityStringValidator.shortened(
                             String.valueOf(e.getMessage()), EntityStringValidator.MAX_REASON_CHARS));
             throw fail(
-                    Problem.Kind.UNDECODABLE,
+                    RequestFailureReason.Kind.UNDECODABLE,
                     subject + ". Nothing is changed; try again when all hosts run a version that can: "
                             + e.getMessage());
         }

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.Codec;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.ParkedWork;
-import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.ShardResponse;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -82,15 +82,15 @@ public final class EntityValueCodec<T extends @Nullable Object> {
     }
 
     /** Returns a response with the given value, which includes the schema if the caller has another one. */
-    public Answer answer(byte[] value, int callersChecksum) {
-        return new Answer(value, null, callersChecksum == checksum ? null : shape);
+    public ShardResponse answer(byte[] value, int callersChecksum) {
+        return new ShardResponse(value, null, callersChecksum == checksum ? null : shape);
     }
 
     /**
      * Decodes a value that a caller has received in the leader's response. Fields that the caller's version of the type
      * does not have are ignored.
      */
-    public T read(byte[] value, Answer answer) {
+    public T read(byte[] value, ShardResponse answer) {
         try {
             return (T) codec.decodeResult(value);
         } catch (IllegalArgumentException e) {

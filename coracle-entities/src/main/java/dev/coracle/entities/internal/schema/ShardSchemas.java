@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardSchemas {
     public final EntitySchema<?> type;
     public final SchemaVersion own;
-    public final SchemaGuard guard;
+    public final SchemaDeploymentValidator guard;
 
     private volatile RecordedSchemas recorded;
     private volatile Mode mode = Mode.STRICT;
@@ -28,7 +28,7 @@ public final class ShardSchemas {
     public ShardSchemas(EntitySchema<?> type) {
         this.type = type;
         own = type.version();
-        guard = new SchemaGuard(own);
+        guard = new SchemaDeploymentValidator(own);
         recorded = RecordedSchemas.empty(own);
     }
 

@@ -4,7 +4,7 @@ import dev.coracle.entities.internal.conversion.ValueConversion;
 import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
-import dev.coracle.entities.internal.format.Answer;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.format.TaggedValue;
 import java.util.List;
 import java.util.Map;
@@ -51,12 +51,12 @@ public final class VersionedCodec {
     public @Nullable Object decode(byte[] value, ValueSchema writer, Mode mode) {
         byte[] current =
                 writer.id == schema.id ? value : conversionFrom(writer, mode).convert(value, writer, schema);
-        return mode == Mode.LENIENT ? plain.read(current, Answer.EMPTY) : plain.decode(current);
+        return mode == Mode.LENIENT ? plain.read(current, ShardResponse.EMPTY) : plain.decode(current);
     }
 
     /** Decodes a value from a leader's response. Fields that the caller's type does not have are ignored. */
     @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // The caller chose the codec for T.
-    public <T extends @Nullable Object> T read(byte[] value, Answer answer) {
+    public <T extends @Nullable Object> T read(byte[] value, ShardResponse answer) {
         TaggedValue tagged = new TaggedValue(value);
         return (T)
                 (tagged.isInline()

@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.shard;
 
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -18,7 +18,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.TablePropertiesCollectorFactory;
 
 /** An entity shard that stores its rows in RocksDB. */
-final class RocksShard extends RocksDbStateMachine<Input, Answer> implements ShardStateMachine {
+final class RocksShard extends RocksDbStateMachine<ShardRequest, ShardResponse> implements ShardStateMachine {
     private final ShardState state;
     private final RocksRangeScanner scanner = new RocksRangeScanner();
 

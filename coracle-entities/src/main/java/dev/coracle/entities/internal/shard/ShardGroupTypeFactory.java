@@ -3,10 +3,10 @@ package dev.coracle.entities.internal.shard;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.GroupType;
 import dev.coracle.entities.EntityType;
-import dev.coracle.entities.internal.format.Answer;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import java.util.concurrent.atomic.AtomicReference;
@@ -22,27 +22,28 @@ public final class ShardGroupTypeFactory {
 
     private ShardGroupTypeFactory() {}
 
-    public static GroupType<Input, Answer, ShardStateMachine> onDisk(EntityType<?> type) {
+    public static GroupType<ShardRequest, ShardResponse, ShardStateMachine> onDisk(EntityType<?> type) {
         PoisonJobCoordinator neighbours = new PoisonJobCoordinator(RETRYING_GROUP);
         return of(type, group -> new RocksShard(EntitySchema.of(type), group, neighbours));
     }
 
     /** Returns a group type that uses the given state machines, such as {@link InMemoryShard}s in a simulation. */
-    public static GroupType<Input, Answer, ShardStateMachine> of(
+    public static GroupType<ShardRequest, ShardResponse, ShardStateMachine> of(
             EntityType<?> type, Function<String, ShardStateMachine> machines) {
         return named(type.name(), machines).replicas(EntitySchema.of(type).replicaCount());
     }
 
     /** Returns a group type for clients only. It needs neither the application's classes nor RocksDB. */
-    public static GroupType<Input, Answer, ShardStateMachine> ofClient(String name) {
+    public static GroupType<ShardRequest, ShardResponse, ShardStateMachine> ofClient(String name) {
         return named(name, group -> {
             throw new IllegalStateException("a client runs no shard");
         });
     }
 
-    private static GroupType<Input, Answer, ShardStateMachine> named(
+    private static GroupType<ShardRequest, ShardResponse, ShardStateMachine> named(
             String name, Function<String, ShardStateMachine> machines) {
-        return GroupType.<Input, Answer, ShardStateMachine>of(name, machines, Input.CODEC, Answer.CODEC)
+        return GroupType.<ShardRequest, ShardResponse, ShardStateMachine>of(
+                        name, machines, ShardRequest.CODEC, ShardResponse.CODEC)
                 .maxEntryBytes(Batch.MAX_BYTES)
                 .commandCheck(ShardGroupTypeFactory::checkMessage);
     }
@@ -52,7 +53,7 @@ public final class ShardGroupTypeFactory {
      * directly to a shard. This check is still needed because another Raft group could send any kind of input as a
      * message.
      */
-    private static void checkMessage(Input input) {
+    private static void checkMessage(ShardRequest input) {
         if (!(input instanceof Letter)) {
             throw new CommandRefusedException(
                     "a shard of entities takes only calls, and the messages of other entities");

@@ -7,12 +7,12 @@ import dev.coracle.effects.Effects;
 import dev.coracle.effects.Recipient;
 import dev.coracle.effects.Topic;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.leader.EntityQueryHandler;
 import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
 import dev.coracle.entities.internal.leader.ShardBatchBuilder;
@@ -21,8 +21,8 @@ import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
-import dev.coracle.entities.internal.services.DetachedEnvironment;
-import dev.coracle.entities.internal.services.HostServices;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
+import dev.coracle.entities.internal.services.UnitTestShardEnvironment;
 import dev.coracle.raft.Check;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -59,11 +59,13 @@ public final class ShardState {
         this.rows = rows;
         this.neighbours = neighbours;
         schemas = new ShardSchemas(schema);
-        setEnvironment(DetachedEnvironment.empty());
+        setEnvironment(UnitTestShardEnvironment.empty());
     }
 
     void setEnvironment(DecidingStateMachine.Environment environment) {
-        HostServices services = environment.attachment(HostServices.class).orElseGet(HostServices::new);
+        ServiceAndTaskHandlerRegistry services = environment
+                .attachment(ServiceAndTaskHandlerRegistry.class)
+                .orElseGet(ServiceAndTaskHandlerRegistry::new);
         EntityHandlerRunner<?> rules =
                 new EntityHandlerRunner<>(schemas.type, schemas, group, services, environment::uniqueId);
         tasks = new ShardTaskRunner(schemas, group, rows, environment, services);
@@ -86,10 +88,10 @@ public final class ShardState {
     }
 
     void close() {
-        neighbours.note(group, Progress.NONE);
+        neighbours.note(group, ShardCountersAndCursors.NONE);
     }
 
-    void apply(Input input, Effects<Input> effects) {
+    void apply(ShardRequest input, Effects<ShardRequest> effects) {
         long index = effects.entry().index();
         Check.that(index > Math.max(head.basis(), head.receivedIndex()), "entry %d is not newer than the rows", index);
         if (input instanceof Letter letter) {
@@ -107,7 +109,7 @@ public final class ShardState {
         }
     }
 
-    private void accept(Batch batch, long index, Effects<Input> effects) {
+    private void accept(Batch batch, long index, Effects<ShardRequest> effects) {
         Check.that(
                 batch.basis() <= head.basis(),
                 "this replica lacks the batch of entry %d, since its last is that of entry %d. Replace the replica, and skip no entry",

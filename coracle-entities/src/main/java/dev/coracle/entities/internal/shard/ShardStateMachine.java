@@ -8,47 +8,49 @@ import dev.coracle.effects.Returned;
 import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.Refusal;
-import dev.coracle.entities.internal.format.Answer;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Problem;
-import dev.coracle.entities.internal.format.Progress;
+import dev.coracle.entities.internal.format.RequestFailureReason;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The state machine of an entity shard, independent of where its rows are stored. */
 public interface ShardStateMachine
-        extends DecidingStateMachine<Input, Answer>, QueryableStateMachine<Input, Answer>, SchemaRecordingStateMachine {
+        extends DecidingStateMachine<ShardRequest, ShardResponse>,
+                QueryableStateMachine<ShardRequest, ShardResponse>,
+                SchemaRecordingStateMachine {
     ShardState state();
 
     @Override
-    default Answer apply(Input input, Effects<Input> effects) {
+    default ShardResponse apply(ShardRequest input, Effects<ShardRequest> effects) {
         state().apply(input, effects);
-        return Answer.EMPTY;
+        return ShardResponse.EMPTY;
     }
 
     /**
      * Converts an undeliverable message into its refund (the compensating command), which goes to the sender's inbox.
      */
     @Override
-    default Optional<Input> onReturned(Returned message) {
+    default Optional<ShardRequest> onReturned(Returned message) {
         String shards = message.recipient();
-        Problem reason = Problem.refused(
+        RequestFailureReason reason = RequestFailureReason.refused(
                 message.kind() == Returned.Kind.RECIPIENT_DELETED ? Refusal.SHARDS_DELETED : Refusal.UNDELIVERED,
                 message.reason());
-        return message.commandFor(new Recipient<>(shards, shards, Input.CODEC, input -> 0, -1))
+        return message.commandFor(new Recipient<>(shards, shards, ShardRequest.CODEC, input -> 0, -1))
                 .flatMap(sent -> ((Letter) sent).returned(shards, reason));
     }
 
     @Override
-    default Optional<Input> decide(DecidingStateMachine.Turn<Input, Answer> turn) {
+    default Optional<ShardRequest> decide(DecidingStateMachine.Turn<ShardRequest, ShardResponse> turn) {
         return state().batcher.next(state().head(), turn);
     }
 
     @Override
-    default Answer query(Input request) {
+    default ShardResponse query(ShardRequest request) {
         ShardFence fence = state().head().fence();
         return fence.isImporting() ? fence.rejection() : state().queries.answer(request);
     }
@@ -102,7 +104,7 @@ public interface ShardStateMachine
     @Override
     default List<String> warnings() {
         Stream<String> pauses = state().head().progress().suspicions().stream()
-                .filter(Progress.Suspicion::isPause)
+                .filter(ShardCountersAndCursors.Suspicion::isPause)
                 .map(pause -> (state().schemas.own.taskNamed(pause.commandClass()) == null
                                 ? "the timers and messages of "
                                 : "the tasks of ")

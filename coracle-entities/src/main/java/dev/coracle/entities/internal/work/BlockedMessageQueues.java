@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.util.Objects;
 import java.util.function.LongSupplier;
@@ -51,7 +51,7 @@ public final class BlockedMessageQueues {
         RowValueFormats.Line line = of(letter.to());
         byte[] value = RowValueFormats.LETTER.encode(letter);
         rows.put(RowKeys.of(RowKeys.WAITING, letter.to(), line.end()), value);
-        if (line.end() - line.first() >= Progress.LINE_PREFIX) {
+        if (line.end() - line.first() >= ShardCountersAndCursors.LINE_PREFIX) {
             inbox.takenBytes -= value.length;
         }
         count++;
@@ -85,9 +85,9 @@ public final class BlockedMessageQueues {
         RowValueFormats.Line line = of(entity);
         rows.delete(RowKeys.of(RowKeys.WAITING, entity, line.first()));
         count--;
-        if (line.end() - line.first() > Progress.LINE_PREFIX) {
-            inbox.takenBytes += Objects.requireNonNull(
-                            rows.get(RowKeys.of(RowKeys.WAITING, entity, line.first() + Progress.LINE_PREFIX)))
+        if (line.end() - line.first() > ShardCountersAndCursors.LINE_PREFIX) {
+            inbox.takenBytes += Objects.requireNonNull(rows.get(
+                            RowKeys.of(RowKeys.WAITING, entity, line.first() + ShardCountersAndCursors.LINE_PREFIX)))
                     .length;
         }
         if (line.first() + 1 < line.end()) {

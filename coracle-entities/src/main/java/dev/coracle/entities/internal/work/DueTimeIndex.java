@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.work;
 
-import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -46,11 +46,11 @@ public final class DueTimeIndex {
      */
     private final Deque<Due> page = new ArrayDeque<>();
 
-    private Progress.Cursor unread;
-    private Progress.Cursor firstAdded = Progress.Cursor.END;
-    private Progress.Cursor firstSkipped = Progress.Cursor.END;
+    private ShardCountersAndCursors.Cursor unread;
+    private ShardCountersAndCursors.Cursor firstAdded = ShardCountersAndCursors.Cursor.END;
+    private ShardCountersAndCursors.Cursor firstSkipped = ShardCountersAndCursors.Cursor.END;
 
-    DueTimeIndex(byte kind, Progress.Cursor cursor, UncommittedRowOverlay rows, long nowMillis) {
+    DueTimeIndex(byte kind, ShardCountersAndCursors.Cursor cursor, UncommittedRowOverlay rows, long nowMillis) {
         this.kind = kind;
         this.rows = rows;
         this.nowMillis = nowMillis;
@@ -59,7 +59,7 @@ public final class DueTimeIndex {
 
     void add(long timeMillis, long id, byte[] row) {
         rows.put(RowKeys.indexed(kind, timeMillis, id), row);
-        firstAdded = firstAdded.min(new Progress.Cursor(timeMillis, id, 0));
+        firstAdded = firstAdded.min(new ShardCountersAndCursors.Cursor(timeMillis, id, 0));
     }
 
     public void remove(long timeMillis, long id) {
@@ -94,13 +94,13 @@ public final class DueTimeIndex {
      * Makes the search continue at a {@link #position} that was saved while an earlier batch of commands was built.
      * Must be called before this object's first search.
      */
-    public void seek(Progress.Cursor position) {
+    public void seek(ShardCountersAndCursors.Cursor position) {
         firstSkipped = unread;
         unread = position;
     }
 
     public boolean hasSkipped() {
-        return !firstSkipped.equals(Progress.Cursor.END);
+        return !firstSkipped.equals(ShardCountersAndCursors.Cursor.END);
     }
 
     private @Nullable Due first() {
@@ -122,9 +122,9 @@ public final class DueTimeIndex {
                             return !isPageComplete();
                         });
         unread = isPageComplete()
-                ? new Progress.Cursor(
+                ? new ShardCountersAndCursors.Cursor(
                         page.getLast().timeMillis(), page.getLast().id() + 1, 0)
-                : new Progress.Cursor(endMillis, 0, page.isEmpty() ? unread.misses() + 1 : 0);
+                : new ShardCountersAndCursors.Cursor(endMillis, 0, page.isEmpty() ? unread.misses() + 1 : 0);
     }
 
     private boolean isPageComplete() {
@@ -135,13 +135,14 @@ public final class DueTimeIndex {
      * Returns the position to store as the start of future searches. No remaining index entry lies before it, not even
      * an entry that was skipped.
      */
-    Progress.Cursor cursor() {
+    ShardCountersAndCursors.Cursor cursor() {
         return position().min(firstSkipped);
     }
 
     /** Returns the position at which a later search can continue. Only skipped entries can lie before that position. */
-    public Progress.Cursor position() {
+    public ShardCountersAndCursors.Cursor position() {
         Due first = first();
-        return (first == null ? unread : new Progress.Cursor(first.timeMillis(), first.id(), 0)).min(firstAdded);
+        return (first == null ? unread : new ShardCountersAndCursors.Cursor(first.timeMillis(), first.id(), 0))
+                .min(firstAdded);
     }
 }

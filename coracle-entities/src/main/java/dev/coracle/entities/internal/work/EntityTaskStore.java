@@ -1,10 +1,10 @@
 package dev.coracle.entities.internal.work;
 
-import dev.coracle.entities.internal.format.Progress.TaskCounts;
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors.TaskCounts;
 import dev.coracle.entities.internal.format.StoredTask;
-import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.util.Map;
 import java.util.TreeMap;
@@ -61,8 +61,8 @@ public final class EntityTaskStore {
         }
     }
 
-    private static WorkId workIdOf(byte[] row, StoredTask task) {
-        return new WorkId(RowKeys.entityOf(row), task.id());
+    private static ParkedJobId workIdOf(byte[] row, StoredTask task) {
+        return new ParkedJobId(RowKeys.entityOf(row), task.id());
     }
 
     private static byte[] queueKeyOf(StoredTask task) {

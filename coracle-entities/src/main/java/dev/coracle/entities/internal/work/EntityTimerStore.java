@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.work;
 
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
-import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 
 /**
@@ -40,7 +40,7 @@ public final class EntityTimerStore {
             rows.delete(row);
             count--;
             index.remove(timer.timeMillis(), timer.id());
-            parking.remove(new WorkId(RowKeys.entityOf(row), timer.id()));
+            parking.remove(new ParkedJobId(RowKeys.entityOf(row), timer.id()));
         }
     }
 

@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import java.time.Duration;
 import java.util.function.LongSupplier;
@@ -73,8 +73,8 @@ public final class ExpiredRowSweeper {
 
     private void sweep(byte[] from) {
         byte[] end = RowKeys.of(RowKeys.OWNED, RowKeys.entityOf(from), RowKeys.numberOf(from) + 1);
-        Listing found = rows.list(from, end, false, ROWS_PER_SWEEP, Batch.FULL_BYTES, (key, value) -> value);
-        for (Listing.Item item : found.items()) {
+        ShardRowPage found = rows.list(from, end, false, ROWS_PER_SWEEP, Batch.FULL_BYTES, (key, value) -> value);
+        for (ShardRowPage.Item item : found.items()) {
             if (RowKeys.isTimer(item.row())) {
                 timers.remove(item.row());
             } else if (RowKeys.isTask(item.row())) {

@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Input;
 import dev.coracle.entities.internal.format.Letter;
+import dev.coracle.entities.internal.format.ShardRequest;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,7 +35,7 @@ public final class OutgoingEventsAndMessages {
         messages.replaceAll(message -> Batch.Send.of(
                 message.shards(),
                 message.type(),
-                ((Letter) Input.CODEC.decode(message.letter())).withDoublings(count)));
+                ((Letter) ShardRequest.CODEC.decode(message.letter())).withDoublings(count)));
     }
 
     public long bytes() {

@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.work;
 
+import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
-import dev.coracle.entities.internal.format.WorkId;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import org.jspecify.annotations.Nullable;
 
@@ -23,11 +23,11 @@ public final class ParkedJobStore {
         this.count = count;
     }
 
-    public RowValueFormats.@Nullable Parked get(WorkId id) {
+    public RowValueFormats.@Nullable Parked get(ParkedJobId id) {
         return count == 0 ? null : rows.get(RowKeys.parked(id), RowValueFormats.PARKED);
     }
 
-    public void put(WorkId id, RowValueFormats.Parked work) {
+    public void put(ParkedJobId id, RowValueFormats.Parked work) {
         RowValueFormats.Parked before = get(id);
         if (before != null) {
             retries.remove(before.retryMillis(), id.number());
@@ -41,12 +41,12 @@ public final class ParkedJobStore {
         retries.add(work.retryMillis(), id.number(), RowKeys.parked(id));
     }
 
-    public void force(WorkId id, RowValueFormats.Parked work, long timeMillis) {
+    public void force(ParkedJobId id, RowValueFormats.Parked work, long timeMillis) {
         put(id, new RowValueFormats.Parked(timeMillis, true, work.failures(), work.letter(), work.timerRow()));
     }
 
     /** Removes a parked timer or message. Does nothing if it does not exist. */
-    public void remove(WorkId id) {
+    public void remove(ParkedJobId id) {
         RowValueFormats.Parked work = get(id);
         if (work != null) {
             count--;

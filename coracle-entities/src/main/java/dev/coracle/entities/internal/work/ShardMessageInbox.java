@@ -1,8 +1,8 @@
 package dev.coracle.entities.internal.work;
 
-import dev.coracle.entities.internal.format.Listing;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardMetadata;
+import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import dev.coracle.raft.Check;
 import java.util.ArrayDeque;
@@ -19,7 +19,7 @@ public final class ShardMessageInbox {
 
     private final UncommittedRowOverlay rows;
     private final long receivedIndex;
-    private final Deque<Listing.Item> page = new ArrayDeque<>();
+    private final Deque<ShardRowPage.Item> page = new ArrayDeque<>();
     long takenIndex;
     long takenBytes;
     long taken;
@@ -32,7 +32,7 @@ public final class ShardMessageInbox {
         taken = head.progress().counts().taken();
     }
 
-    public Listing.@Nullable Item first() {
+    public ShardRowPage.@Nullable Item first() {
         if (page.isEmpty() && takenIndex < receivedIndex) {
             page.addAll(rows.source()
                     .list(
@@ -40,7 +40,7 @@ public final class ShardMessageInbox {
                             RowKeys.inbox(receivedIndex + 1),
                             false,
                             PAGE,
-                            Listing.FULL_BYTES,
+                            ShardRowPage.FULL_BYTES,
                             (key, value) -> value)
                     .items());
         }
@@ -48,7 +48,7 @@ public final class ShardMessageInbox {
     }
 
     public void remove(byte[] row) {
-        Listing.Item first = page.removeFirst();
+        ShardRowPage.Item first = page.removeFirst();
         Check.that(
                 Arrays.equals(first.row(), row),
                 "a message would overtake that of entry %d",

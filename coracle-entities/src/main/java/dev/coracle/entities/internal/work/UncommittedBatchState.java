@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.work;
 
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.format.Progress;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.rows.RowSource;
@@ -27,9 +27,9 @@ public final class UncommittedBatchState {
     public final EntityTaskStore tasks;
     public final ExpiredRowSweeper chores;
     public final long nowMillis;
-    public Progress.@Nullable Mark mark;
+    public ShardCountersAndCursors.@Nullable Mark mark;
     public ShardFence fence;
-    public final List<Progress.Suspicion> suspicions;
+    public final List<ShardCountersAndCursors.Suspicion> suspicions;
     public final DueTimeIndex timerIndex;
     public final DueTimeIndex retryIndex;
     public final DueTimeIndex lineIndex;
@@ -45,7 +45,7 @@ public final class UncommittedBatchState {
     private long lastId;
 
     public UncommittedBatchState(RowSource applied, ShardMetadata head, long nowMillis) {
-        Progress before = head.progress();
+        ShardCountersAndCursors before = head.progress();
         this.head = head;
         this.nowMillis = nowMillis;
         lastId = before.lastId();
@@ -57,7 +57,7 @@ public final class UncommittedBatchState {
         retryIndex = new DueTimeIndex(RowKeys.RETRIES, before.retries(), rows, nowMillis);
         pausedIndex = new DueTimeIndex(
                 RowKeys.RETRIES,
-                new Progress.Cursor(RowValueFormats.Parked.PAUSED_MILLIS, 0, 0),
+                new ShardCountersAndCursors.Cursor(RowValueFormats.Parked.PAUSED_MILLIS, 0, 0),
                 rows,
                 2 * RowValueFormats.Parked.PAUSED_MILLIS);
         lineIndex = new DueTimeIndex(RowKeys.LINES, before.lines(), rows, nowMillis);
@@ -118,8 +118,8 @@ public final class UncommittedBatchState {
                 head.basis(), progress(lastId), List.copyOf(rows.writes()), outgoing.events, outgoing.messages);
     }
 
-    private Progress progress(long id) {
-        return new Progress(
+    private ShardCountersAndCursors progress(long id) {
+        return new ShardCountersAndCursors(
                 id,
                 inbox.takenIndex,
                 inbox.takenBytes,
@@ -129,7 +129,7 @@ public final class UncommittedBatchState {
                 lineIndex.cursor(),
                 choreIndex.cursor(),
                 mark,
-                new Progress.Counts(timers.count, chores.keys, inbox.taken, lines.count),
+                new ShardCountersAndCursors.Counts(timers.count, chores.keys, inbox.taken, lines.count),
                 List.copyOf(suspicions),
                 tasks.counts,
                 fence.equals(ShardFence.NONE) ? null : fence);

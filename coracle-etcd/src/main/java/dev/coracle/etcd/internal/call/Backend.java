@@ -14,7 +14,7 @@ import dev.coracle.store.internal.client.RemoteStoreConnection;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.facade.DefaultStore;
-import dev.coracle.store.internal.member.HostedStoreConnection;
+import dev.coracle.store.internal.member.HostToStoreGroupConnection;
 import dev.coracle.store.internal.member.LocalWatchEventFeed;
 import dev.coracle.store.internal.member.RunningStoreMember;
 import dev.coracle.store.internal.member.StoreStateMachine;
@@ -54,7 +54,7 @@ public final class Backend {
             throw new IllegalArgumentException(
                     "store: it must have a member in this process; use Store.start, not Store.connect");
         }
-        if (own.cluster() instanceof HostedStoreConnection hosted) {
+        if (own.cluster() instanceof HostToStoreGroupConnection hosted) {
             member = hosted.local()
                     .orElseThrow(() -> new IllegalStateException(
                             "store: this host's replica must run, but has not started yet or has stopped; wait for"

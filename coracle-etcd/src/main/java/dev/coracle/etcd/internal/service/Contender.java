@@ -12,10 +12,10 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -271,7 +271,7 @@ final class Contender {
                             if (failure != null && !requests.maybeRetry(failure, () -> withdraw(own))) {
                                 LOG.warn(
                                         "the key {} of a canceled wait may stay until its lease ends: {}",
-                                        StructureKeyNaming.quote(own.place().key()),
+                                        LockAndMapKeyNaming.quote(own.place().key()),
                                         StoreFailures.cause(failure).getMessage());
                             }
                         },

@@ -8,9 +8,9 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.SideEffectDivergenceDetector;
 import dev.coracle.internal.effects.state.SideEffectDivergenceDetector.Mismatch;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -87,7 +87,7 @@ public final class ChecksumMismatchResolver {
     private final GroupAddressBook contacts;
     private final Caller caller;
     private final OutboxAndTimerEntryProposer proposals;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final Runnable onAccepted;
 
     /**
@@ -105,7 +105,7 @@ public final class ChecksumMismatchResolver {
             GroupAddressBook contacts,
             Caller caller,
             OutboxAndTimerEntryProposer proposals,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             Runnable onAccepted) {
         this.detector = detector;
         this.membership = membership;
@@ -200,10 +200,10 @@ public final class ChecksumMismatchResolver {
         MemberTiming timing = proposals.timing();
         String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
-        byte[] request = RpcCalls.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
+        byte[] request = RpcClientUtils.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
         // Ignore a failure of this request, because the next poll asks the voter again.
-        CompletableFuture<?> unused = RpcCalls.send(caller, 0, address, CallKind.AGREEMENT, request, timeout)
-                .thenApply(RpcCalls.decoding(address, Answer::decode))
+        CompletableFuture<?> unused = RpcClientUtils.send(caller, 0, address, CallKind.AGREEMENT, request, timeout)
+                .thenApply(RpcClientUtils.decoding(address, Answer::decode))
                 .thenAccept(answer -> proposals
                         .node()
                         .readAt(

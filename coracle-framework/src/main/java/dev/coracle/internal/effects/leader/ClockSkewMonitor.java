@@ -7,9 +7,9 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
@@ -54,7 +54,7 @@ public final class ClockSkewMonitor {
     private final RaftNodeHolder node;
     private final MemberTiming timing;
     private final ClockComparisonPeers peers;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final ClockSkewLeaderTransfer handover;
     private final Runnable onChecked;
 
@@ -78,7 +78,7 @@ public final class ClockSkewMonitor {
     public ClockSkewMonitor(
             OutboxAndTimerEntryProposer proposals,
             ClockComparisonPeers peers,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             ClockSkewLeaderTransfer handover,
             Runnable onChecked) {
         this.clock = proposals.clock();
@@ -183,8 +183,8 @@ public final class ClockSkewMonitor {
     private void ask(Round round, Caller caller, long id, String address) {
         long sentMillis = clock.calendarMillisBy(round.basis);
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
-        var unused = RpcCalls.send(caller, 0, address, CallKind.TIME, new byte[0], timeout)
-                .thenApply(RpcCalls.decoding(address, reply -> read(round, id, sentMillis, reply)))
+        var unused = RpcClientUtils.send(caller, 0, address, CallKind.TIME, new byte[0], timeout)
+                .thenApply(RpcClientUtils.decoding(address, reply -> read(round, id, sentMillis, reply)))
                 .whenComplete((answer, failure) -> later(() -> onAnswer(round, id, answer), 0));
     }
 

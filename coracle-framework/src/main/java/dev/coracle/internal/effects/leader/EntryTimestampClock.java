@@ -3,7 +3,7 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -52,7 +52,7 @@ public final class EntryTimestampClock {
 
     private final RaftNodeHolder node;
     private final MemberTiming timing;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final long originNanos;
 
     /**
@@ -72,7 +72,7 @@ public final class EntryTimestampClock {
     private volatile boolean used;
     private Runnable check = () -> {};
 
-    public EntryTimestampClock(RaftNodeHolder node, MemberTiming timing, RequestTimer timer) {
+    public EntryTimestampClock(RaftNodeHolder node, MemberTiming timing, RetryAndDeadlineScheduler timer) {
         this.node = node;
         this.timing = timing;
         this.timer = timer;

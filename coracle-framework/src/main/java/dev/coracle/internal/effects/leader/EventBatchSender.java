@@ -7,9 +7,9 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.PendingSideEffect;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.TopicPublisher;
+import dev.coracle.internal.settings.PublisherRegistration;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Instant;
@@ -30,7 +30,7 @@ public final class EventBatchSender implements OutboxBatchSender {
     static final String HELD =
             "this cluster was restored or recovered, and publishes nothing until an operator allows it with `cluster effects --release`";
 
-    private final Map<String, TopicPublisher<?>> publishers;
+    private final Map<String, PublisherRegistration<?>> publishers;
     private final Function<String, Executor> threads;
     private final long clusterId;
     private final String setting;
@@ -53,7 +53,7 @@ public final class EventBatchSender implements OutboxBatchSender {
     @Override
     public void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         String topic = batch.address().name();
-        TopicPublisher<?> publisher = publishers.get(topic);
+        PublisherRegistration<?> publisher = publishers.get(topic);
         if (batch.origin().publishingCluster() != clusterId) {
             reply.failed(ReplyCallbacks.refused(HELD));
         } else if (publisher == null) {
@@ -68,7 +68,7 @@ public final class EventBatchSender implements OutboxBatchSender {
     }
 
     private static <T> void publish(
-            TopicPublisher<T> target, OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
+            PublisherRegistration<T> target, OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         try {
             String source = HexFormat.of().toHexDigits(batch.origin().identity());
             List<Event<T>> events = new ArrayList<>(batch.items().size());
@@ -83,7 +83,7 @@ public final class EventBatchSender implements OutboxBatchSender {
                 if (failure == null) {
                     reply.done(new DeliveryReceipt(batch.last(), 0));
                 } else {
-                    reply.failed(failed(RpcCalls.cause(failure)));
+                    reply.failed(failed(RpcClientUtils.cause(failure)));
                 }
             });
         } catch (Throwable thrown) {

@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 public final class IncomingMessageHandler<C> {
     private final MemberConfiguration<C, ?, ?> settings;
     private final OutboxAndTimerState state;
-    private final SideEffectActivationPolicy beginPolicy;
-    private final MessageRecipientSynchronizer addresses;
-    private final MessageAckSynchronizer receipts;
+    private final OutboxAndTimerEnablementPolicy beginPolicy;
+    private final MessageRecipientIdRecorder addresses;
+    private final MessageAckFetcher receipts;
     private final GroupDeletionFence closure;
     private final OutboxAndTimerMemoryLimits limits;
     private final ProposalThrottle pacer;
@@ -46,9 +46,9 @@ public final class IncomingMessageHandler<C> {
     public IncomingMessageHandler(
             MemberConfiguration<C, ?, ?> settings,
             OutboxAndTimerState state,
-            SideEffectActivationPolicy beginPolicy,
-            MessageRecipientSynchronizer addresses,
-            MessageAckSynchronizer receipts,
+            OutboxAndTimerEnablementPolicy beginPolicy,
+            MessageRecipientIdRecorder addresses,
+            MessageAckFetcher receipts,
             GroupDeletionFence closure,
             OutboxAndTimerMemoryLimits limits,
             ProposalThrottle pacer,

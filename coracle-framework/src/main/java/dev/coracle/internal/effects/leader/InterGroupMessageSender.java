@@ -15,14 +15,14 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     static final String HELD =
             "this group is a copy, and holds its events, timers and messages. `cluster effects --release` lets them go, and so repeats what the original has done";
 
-    private final MessageRecipientSynchronizer addresses;
+    private final MessageRecipientIdRecorder addresses;
     private final OutboxAndTimerEntryProposer proposals;
     private final CommandVersionGate gate;
     private final OutboxAndTimerMemoryLimits limits;
     private final MessageGapTracker gaps;
 
     public InterGroupMessageSender(
-            MessageRecipientSynchronizer addresses,
+            MessageRecipientIdRecorder addresses,
             MessageGapTracker gaps,
             OutboxAndTimerEntryProposer proposals,
             CommandVersionGate gate,
@@ -36,7 +36,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
 
     @Override
     public void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
-        MessageRecipientSynchronizer.Target target = addresses.targetOf(batch.address());
+        MessageRecipientIdRecorder.Target target = addresses.targetOf(batch.address());
         if (batch.origin().isHeldCopy()) {
             reply.failed(ReplyCallbacks.refused(HELD));
         } else if (target == null) {
@@ -47,7 +47,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     }
 
     private void deliver(
-            OutboxAndTimerState.Batch batch, MessageRecipientSynchronizer.Target target, Reply<DeliveryReceipt> reply) {
+            OutboxAndTimerState.Batch batch, MessageRecipientIdRecorder.Target target, Reply<DeliveryReceipt> reply) {
         InterGroupMessageBatch delivery = new InterGroupMessageBatch(
                 batch.origin().identity(),
                 batch.origin().group(),
@@ -78,7 +78,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
 
     private void check(
             OutboxAndTimerState.Batch batch,
-            MessageRecipientSynchronizer.Target target,
+            MessageRecipientIdRecorder.Target target,
             DeliveryReceipt receipt,
             Reply<DeliveryReceipt> reply) {
         if (!batch.items().get(0).id().isAfter(receipt.last())) {

@@ -28,7 +28,7 @@ public final class MessageGapTracker {
     private record Found(long recipientCluster, OutboxAndTimerLogEntry.CloseGap ends) {}
 
     private final OutboxAndTimerState state;
-    private final MessageRecipientSynchronizer addresses;
+    private final MessageRecipientIdRecorder addresses;
     private final OutboxAndTimerEntryProposer proposals;
 
     /**
@@ -38,7 +38,7 @@ public final class MessageGapTracker {
     private final Map<String, Found> found = new ConcurrentSkipListMap<>();
 
     public MessageGapTracker(
-            OutboxAndTimerState state, MessageRecipientSynchronizer addresses, OutboxAndTimerEntryProposer proposals) {
+            OutboxAndTimerState state, MessageRecipientIdRecorder addresses, OutboxAndTimerEntryProposer proposals) {
         this.state = state;
         this.addresses = addresses;
         this.proposals = proposals;
@@ -64,7 +64,7 @@ public final class MessageGapTracker {
             return;
         }
         addresses.bind(group, deadlineNanos, reply, () -> {
-            MessageRecipientSynchronizer.Target target = addresses.targetOf(OutboxAddress.ofGroup(group));
+            MessageRecipientIdRecorder.Target target = addresses.targetOf(OutboxAddress.ofGroup(group));
             if (target == null) {
                 reply.failed(ReplyCallbacks.refused("group: the leader's host does not know \"" + group + "\""));
                 return;
@@ -92,7 +92,7 @@ public final class MessageGapTracker {
         });
     }
 
-    void note(String group, MessageRecipientSynchronizer.Target target, DeliveryReceipt receipt) {
+    void note(String group, MessageRecipientIdRecorder.Target target, DeliveryReceipt receipt) {
         found.put(
                 group,
                 new Found(

@@ -10,7 +10,7 @@ import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.text.Phrase;
@@ -64,7 +64,7 @@ public record OutboxAdminClient(Sender sender, @Nullable OutboxAdminRequestHandl
         return ReplyCallbacks.of(
                 reply::done,
                 failure -> reply.failed(
-                        RpcCalls.isUnknownKind(task.kind(), failure.text())
+                        RpcClientUtils.isUnknownKind(task.kind(), failure.text())
                                 ? new Failure(
                                         failure.kind(),
                                         failure.leader(),

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public record OutboxAdminRequestHandler(
         OutboxAndTimerState state,
         OutboxAndTimerStatusReporter report,
-        SideEffectActivationPolicy beginPolicy,
+        OutboxAndTimerEnablementPolicy beginPolicy,
         MessageGapTracker gaps,
         GroupDeletionFence closure,
         OutboxAndTimerEntryProposer proposals,

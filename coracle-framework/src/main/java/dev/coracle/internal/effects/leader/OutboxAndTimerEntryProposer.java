@@ -4,8 +4,8 @@ import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +36,7 @@ public record OutboxAndTimerEntryProposer(RaftNodeHolder node, MemberTiming timi
                     deadlineNanos,
                     reply,
                     timeMillis -> running.propose(
-                            data, NativeLogFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
+                            data, CoracleLogFormat.INSTANCE.commandContext(timeMillis), deadlineNanos, reply));
         }
     }
 

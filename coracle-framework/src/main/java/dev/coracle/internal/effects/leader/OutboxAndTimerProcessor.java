@@ -8,8 +8,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * time it is woken, it checks once for all such work. Thread-safe.
  */
 public final class OutboxAndTimerProcessor {
-    private final SideEffectActivationPolicy beginPolicy;
-    private final MessageRecipientSynchronizer addresses;
+    private final OutboxAndTimerEnablementPolicy beginPolicy;
+    private final MessageRecipientIdRecorder addresses;
     private final OutboxDispatcher dispatcher;
     private final DueTimerProposer timers;
     private final RequiredVersionProposer version;
@@ -35,8 +35,8 @@ public final class OutboxAndTimerProcessor {
     private boolean activating;
 
     public OutboxAndTimerProcessor(
-            SideEffectActivationPolicy beginPolicy,
-            MessageRecipientSynchronizer addresses,
+            OutboxAndTimerEnablementPolicy beginPolicy,
+            MessageRecipientIdRecorder addresses,
             OutboxDispatcher dispatcher,
             DueTimerProposer timers,
             RequiredVersionProposer version,

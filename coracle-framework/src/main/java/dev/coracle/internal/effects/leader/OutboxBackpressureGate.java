@@ -6,9 +6,9 @@ import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.CommandAdmissionGate;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogFormat;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutboxBackpressureGate implements CommandAdmissionGate {
     private final OutboxAndTimerState state;
-    private final SideEffectActivationPolicy beginPolicy;
+    private final OutboxAndTimerEnablementPolicy beginPolicy;
     private final GroupDeletionFence closure;
     private final OutboxAndTimerMemoryLimits limits;
     private final ProposalThrottle pacer;
@@ -39,7 +39,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
 
     public OutboxBackpressureGate(
             OutboxAndTimerState state,
-            SideEffectActivationPolicy beginPolicy,
+            OutboxAndTimerEnablementPolicy beginPolicy,
             GroupDeletionFence closure,
             OutboxAndTimerMemoryLimits limits,
             ProposalThrottle pacer,
@@ -56,7 +56,7 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
         calendar = proposals.timing().clock();
         clock = proposals.clock();
         keepKeysMillis = settings.keepKeys.toMillis();
-        isNative = format instanceof NativeLogFormat;
+        isNative = format instanceof CoracleLogFormat;
         leaderDecides = settings.deciding() != null;
         maxProposalBytes =
                 settings.group.isEmpty() ? Integer.MAX_VALUE : settings.maxCommandBytes() + format.overheadBytes();

@@ -3,12 +3,12 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.version.CommandVersionGate;
-import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 public final class RequiredVersionProposer {
     private final OutboxAndTimerState state;
     private final Supplier<CompatibilityVersion> logged;
-    private final GroupVersions versions;
+    private final MemberVersionProvider versions;
     private final CommandVersionGate gate;
     private final OutboxAndTimerEntryProposer proposals;
     private final OutboxAndTimerThread worker;
-    private final PrerequisiteEntryGate upToDate;
+    private final RequestsAwaitingLogEntryQueue upToDate;
 
     /**
      * The application version that this host runs, which is the highest one that this class may have to record in the
@@ -61,10 +61,10 @@ public final class RequiredVersionProposer {
             OutboxAndTimerState state,
             MemberConfiguration<?, ?, ?> settings,
             Supplier<CompatibilityVersion> logged,
-            GroupVersions versions,
+            MemberVersionProvider versions,
             CommandVersionGate gate,
             OutboxAndTimerEntryProposer proposals,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             OutboxAndTimerThread worker) {
         this.state = state;
         this.logged = logged;
@@ -73,7 +73,7 @@ public final class RequiredVersionProposer {
         this.proposals = proposals;
         this.worker = worker;
         ownApplication = settings.group.isEmpty() ? 0 : settings.applicationVersion;
-        upToDate = new PrerequisiteEntryGate(
+        upToDate = new RequestsAwaitingLogEntryQueue(
                 proposals,
                 timer,
                 "logged the required version",

@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -73,7 +73,8 @@ public final class StateMachineLivenessProbe {
         askedNanos = proposals.timing().nanoTime();
         byte[] request = new ByteWriter().int64(1).int64(VALIDITY.toNanos()).toByteArray();
         replies = voters().filter(member -> member.id() != proposals.node().id())
-                .map(member -> RpcCalls.send(caller, 0, member.address(), CallKind.AWAIT_APPLIED, request, VALIDITY))
+                .map(member ->
+                        RpcClientUtils.send(caller, 0, member.address(), CallKind.AWAIT_APPLIED, request, VALIDITY))
                 .toList();
     }
 

@@ -53,10 +53,11 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     private volatile boolean hasHistory;
 
     public OutboxAndTimerEntryApplier(MemberConfiguration<C, R, ?> settings) {
-        this(settings, VerifiedLogRangeStore.NONE);
+        this(settings, ChecksumVerificationProgressFile.NONE);
     }
 
-    public OutboxAndTimerEntryApplier(MemberConfiguration<C, R, ?> settings, VerifiedLogRangeStore agreements) {
+    public OutboxAndTimerEntryApplier(
+            MemberConfiguration<C, R, ?> settings, ChecksumVerificationProgressFile agreements) {
         detector = new SideEffectDivergenceDetector(state, settings.applicationVersion, settings.group, agreements);
         codec = settings.commands;
         log = new MemberLogger(settings.group);

@@ -37,13 +37,13 @@ public final class SideEffectDivergenceDetector {
     private final OutboxAndTimerState state;
     private final int ownVersion;
     private final String group;
-    private final VerifiedLogRangeStore store;
+    private final ChecksumVerificationProgressFile store;
 
     /**
      * The range of log entries for which this member's effects have matched the digests in the log. Null until the
      * group starts to log digests.
      */
-    private volatile VerifiedLogRangeStore.@Nullable Range agreed;
+    private volatile ChecksumVerificationProgressFile.@Nullable Range agreed;
 
     /**
      * Whether a range of matched digests was stored when this member started. An operator can delete the stored range
@@ -55,7 +55,8 @@ public final class SideEffectDivergenceDetector {
     private volatile List<String> warnings = List.of();
     private Runnable onMismatch = () -> {};
 
-    SideEffectDivergenceDetector(OutboxAndTimerState state, int ownVersion, String group, VerifiedLogRangeStore store) {
+    SideEffectDivergenceDetector(
+            OutboxAndTimerState state, int ownVersion, String group, ChecksumVerificationProgressFile store) {
         this.state = state;
         this.ownVersion = ownVersion;
         this.group = group;
@@ -163,7 +164,7 @@ public final class SideEffectDivergenceDetector {
     }
 
     private void setAgreed(long after, long last) {
-        VerifiedLogRangeStore.Range range = new VerifiedLogRangeStore.Range(after, last);
+        ChecksumVerificationProgressFile.Range range = new ChecksumVerificationProgressFile.Range(after, last);
         store.write(range);
         agreed = range;
     }
@@ -191,8 +192,8 @@ public final class SideEffectDivergenceDetector {
         return "delete " + store.location() + " and start again. ";
     }
 
-    public VerifiedLogRangeStore.Range agreed() {
-        return Objects.requireNonNullElse(agreed, VerifiedLogRangeStore.Range.EMPTY);
+    public ChecksumVerificationProgressFile.Range agreed() {
+        return Objects.requireNonNullElse(agreed, ChecksumVerificationProgressFile.Range.EMPTY);
     }
 
     public int ownVersion() {

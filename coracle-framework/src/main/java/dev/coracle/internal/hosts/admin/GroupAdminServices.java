@@ -4,8 +4,8 @@ import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.directory.ClusterIds;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
+import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.RaftNodeHolder;
@@ -33,7 +33,7 @@ public record GroupAdminServices(
             GroupCatalogueUpdater editor,
             ReplicaSet replicas,
             GroupTypeRegistry types,
-            SharedReplicaFiles files,
+            HostWideReplicaStorage files,
             World.Worker diskWorker,
             GroupAddressBook contacts,
             Caller caller,

@@ -21,7 +21,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RecoverGroupResponse;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Reply;
 import java.time.Duration;
 import java.util.Comparator;
@@ -108,7 +108,7 @@ public final class GroupRecoverer {
             String address = Objects.requireNonNullElse(contacts.addressOf(id), "");
             CompletableFuture<ReplicaRecoveryInfo> answer = id == host
                     ? own.factsOf(group, timeout.toNanos() / 2)
-                    : RpcCalls.send(
+                    : RpcClientUtils.send(
                                     caller,
                                     0,
                                     address,
@@ -116,7 +116,7 @@ public final class GroupRecoverer {
                                     ReceiverIdCheck.append(
                                             new ByteWriter().text(group).int64(timeout.toNanos() / 2), id),
                                     timeout)
-                            .thenApply(RpcCalls.decoding(address, ReplicaRecoveryInfo::decode));
+                            .thenApply(RpcClientUtils.decoding(address, ReplicaRecoveryInfo::decode));
             return answer.thenAccept(told -> facts.put(id, told)).exceptionally(silence -> null);
         }
 

@@ -11,7 +11,7 @@ import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
 import dev.coracle.internal.effects.state.MessageDeliveryPositions;
 import dev.coracle.internal.request.LeaderTask;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -141,7 +141,7 @@ final class MessageGapFinder {
                 onAnswer,
                 failure -> problems.put(
                         group,
-                        RpcCalls.isUnknownKind(task.kind(), failure.text())
+                        RpcClientUtils.isUnknownKind(task.kind(), failure.text())
                                 ? "its leader is older than level 8"
                                 : ReplicaMetadata.namingHosts(failure.text())));
     }

@@ -5,8 +5,8 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.replicas.ReplicaSlot;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -45,7 +45,7 @@ public final class ReplicaRepair {
             GroupMetadata row = state.group(group);
             ReplicaMetadata replica = row == null ? null : row.replicaOn(host);
             LeaderRequestRouter route = row == null ? null : replicas.routeTo(row);
-            ReplicaSlot slot = replicas.slot(group);
+            ReplicaLifecycleManager slot = replicas.slot(group);
             if (row == null || replica == null || route == null || slot == null) {
                 reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " has no replica of that group"));
                 return;
@@ -70,7 +70,7 @@ public final class ReplicaRepair {
         }));
     }
 
-    private static @Nullable String refusal(ReplicaSlot slot, GroupMetadata row) {
+    private static @Nullable String refusal(ReplicaLifecycleManager slot, GroupMetadata row) {
         if (slot.status().whyStopped() == null && !slot.status().withholdsEffects()) {
             return "has not stopped. To replace one that runs, move it, or close it first";
         } else if (slot.lacksType()) {

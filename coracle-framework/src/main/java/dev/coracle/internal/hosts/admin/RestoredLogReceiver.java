@@ -12,9 +12,9 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.replicas.ReplicaSlot;
-import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.Reply;
@@ -70,7 +70,7 @@ public final class RestoredLogReceiver {
     private final long host;
     private final GroupCatalogueUpdater editor;
     private final ReplicaSet replicas;
-    private final SharedReplicaFiles files;
+    private final HostWideReplicaStorage files;
     private final World.Worker worker;
 
     /**
@@ -86,7 +86,7 @@ public final class RestoredLogReceiver {
             long host,
             GroupCatalogueUpdater editor,
             ReplicaSet replicas,
-            SharedReplicaFiles files,
+            HostWideReplicaStorage files,
             World.Worker worker) {
         this.host = host;
         this.editor = editor;
@@ -133,7 +133,7 @@ public final class RestoredLogReceiver {
                 piece.reply.failed(ReplyCallbacks.refused(
                         MemberIds.nameOf(host) + " has restarted, or has not got an earlier piece"));
             } else if (stage.log.hasSpace()
-                    && stage.log.makeRoom(0, 2L * piece.data.length + SharedReplicaFiles.SLACK_BYTES)) {
+                    && stage.log.makeRoom(0, 2L * piece.data.length + HostWideReplicaStorage.SLACK_BYTES)) {
                 write(stage, piece);
                 stage.pieces++;
                 stage.renewedNanos = now();
@@ -219,7 +219,7 @@ public final class RestoredLogReceiver {
     private void await(String group, long clusterId, Reply<VoidResult> reply) {
         editor.catchUp(editor.timing().requestDeadlineNanos(), ReplyCallbacks.onDone(reply, state -> {
             GroupMetadata row = state.group(group);
-            ReplicaSlot slot = replicas.slot(group);
+            ReplicaLifecycleManager slot = replicas.slot(group);
             if (row == null || slot == null || row.clusterId() != clusterId) {
                 reply.failed(ReplyCallbacks.refused("it has been deleted or replaced again"));
                 return;

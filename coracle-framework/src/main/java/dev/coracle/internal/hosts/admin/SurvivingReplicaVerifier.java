@@ -4,10 +4,10 @@ import dev.coracle.World;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.hosts.replicas.ReplicaSlot;
-import dev.coracle.internal.hosts.replicas.SharedReplicaFiles;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.raft.EntryId;
 import java.util.Map;
@@ -43,7 +43,7 @@ public final class SurvivingReplicaVerifier {
     private final long host;
     private final GroupCatalogueUpdater editor;
     private final ReplicaSet replicas;
-    private final SharedReplicaFiles files;
+    private final HostWideReplicaStorage files;
     private final World.Worker diskWorker;
 
     /** The latest verification of each group's replica, by group name. */
@@ -53,7 +53,7 @@ public final class SurvivingReplicaVerifier {
             long host,
             GroupCatalogueUpdater editor,
             ReplicaSet replicas,
-            SharedReplicaFiles files,
+            HostWideReplicaStorage files,
             World.Worker diskWorker) {
         this.host = host;
         this.editor = editor;
@@ -67,7 +67,7 @@ public final class SurvivingReplicaVerifier {
      * If the verification takes longer, it continues in the background, and the next request uses its result.
      */
     public CompletableFuture<ReplicaRecoveryInfo> factsOf(String group, long waitNanos) {
-        ReplicaSlot slot = replicas.slot(group);
+        ReplicaLifecycleManager slot = replicas.slot(group);
         ReplicaRecoveryInfo facts = slot == null ? ReplicaRecoveryInfo.NONE : slot.facts();
         GroupMetadata row = slot == null ? null : slot.row();
         ReplicaMetadata replica = row == null ? null : row.replicaOn(host);
@@ -106,7 +106,9 @@ public final class SurvivingReplicaVerifier {
         return new ByteWriter()
                 .int64(editor.timing().clock().timeMillis())
                 .list(
-                        replicas.own().stream().map(ReplicaSlot::facts).toList(),
+                        replicas.own().stream()
+                                .map(ReplicaLifecycleManager::facts)
+                                .toList(),
                         (facts, out) -> out.int64(facts.clusterId()).int64(facts.highestTerm()))
                 .toByteArray();
     }

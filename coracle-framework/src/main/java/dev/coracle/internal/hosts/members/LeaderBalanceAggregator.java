@@ -7,7 +7,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.member.GroupContext;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -63,14 +63,14 @@ public final class LeaderBalanceAggregator {
                 .int64(RetryingRequest.forwardedTimeout(nanos))
                 .bool(true)
                 .toByteArray();
-        var unused = RpcCalls.send(
+        var unused = RpcClientUtils.send(
                         root.caller(), 0, address, CallKind.BALANCE_LEADERS, request, Duration.ofNanos(nanos))
-                .thenApply(RpcCalls.decoding(address, answer -> new ByteReader(answer).int32("moved")))
+                .thenApply(RpcClientUtils.decoding(address, answer -> new ByteReader(answer).int32("moved")))
                 .whenComplete((count, error) -> end(
                         error == null ? count : 0,
-                        error == null || RpcCalls.foundNoConnection(error)
+                        error == null || RpcClientUtils.foundNoConnection(error)
                                 ? null
-                                : "those of " + MemberIds.nameOf(host) + ": " + RpcCalls.text(error)));
+                                : "those of " + MemberIds.nameOf(host) + ": " + RpcClientUtils.text(error)));
     }
 
     private void end(int count, @Nullable String failure) {

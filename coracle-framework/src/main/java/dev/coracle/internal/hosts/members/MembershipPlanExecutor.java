@@ -10,7 +10,7 @@ import dev.coracle.internal.membership.MembershipChangeRunner;
 import dev.coracle.internal.membership.RoleChangeTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
@@ -147,7 +147,7 @@ final class MembershipPlanExecutor {
         }
         long nanos = Math.max(1, (deadlineNanos - timing.nanoTime()) / 2);
         String address = Objects.requireNonNullElse(local.contacts().addressOf(target.memberId()), "");
-        byte[] request = RpcCalls.awaitAppliedRequest(
+        byte[] request = RpcClientUtils.awaitAppliedRequest(
                 target.memberId(), local.node().view().commit(), nanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
                 .whenComplete((applied, error) -> {
@@ -155,7 +155,7 @@ final class MembershipPlanExecutor {
                         next.run();
                     } else {
                         reply.failed(ReplyCallbacks.refused("the new replica on " + MemberIds.nameOf(target.host())
-                                + " does not keep up: " + RpcCalls.text(error)));
+                                + " does not keep up: " + RpcClientUtils.text(error)));
                     }
                 });
     }

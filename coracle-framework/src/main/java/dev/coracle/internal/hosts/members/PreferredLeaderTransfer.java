@@ -7,7 +7,7 @@ import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -56,7 +56,7 @@ record PreferredLeaderTransfer(
             transfer(id, next);
         } else {
             long nanos = proofNanos();
-            byte[] request = RpcCalls.awaitAppliedRequest(id, index, nanos);
+            byte[] request = RpcClientUtils.awaitAppliedRequest(id, index, nanos);
             var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(nanos))
                     .whenComplete((response, error) -> {
                         if (error == null) {
@@ -64,7 +64,7 @@ record PreferredLeaderTransfer(
                         } else if (deadlineNanos - local.clock().nanoTime() > 0) {
                             next.run();
                         } else {
-                            reply.failed(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, RpcCalls.text(error)));
+                            reply.failed(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, RpcClientUtils.text(error)));
                         }
                     });
         }

@@ -11,7 +11,7 @@ import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.state.NativeLogFormat;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.node.Reply;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -96,7 +96,7 @@ public final class ReplicaChangeReporter {
 
     private <T> void send(Set<T> pending, Function<List<T>, GroupCatalogueCommand> command) {
         List<T> sent = List.copyOf(pending);
-        byte[] data = NativeLogFormat.INSTANCE.wrap(GroupCatalogueCommand.CODEC.encode(command.apply(sent)));
+        byte[] data = CoracleLogFormat.INSTANCE.wrap(GroupCatalogueCommand.CODEC.encode(command.apply(sent)));
         Reply<String> reply = ReplyCallbacks.of(
                 result -> worker.execute(() -> {
                     sent.forEach(pending::remove);

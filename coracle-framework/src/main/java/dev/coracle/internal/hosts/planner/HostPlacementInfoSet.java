@@ -5,7 +5,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
+import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
 import dev.coracle.node.text.Phrase;
 import java.util.List;
 import java.util.Map;

@@ -7,7 +7,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
-import dev.coracle.internal.status.DefaultPlacementDetails;
+import dev.coracle.internal.status.SerializablePlacementDetails;
 import dev.coracle.node.text.Phrase;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,12 +55,12 @@ public record PlacementStatusBuilder(GroupCatalogueState state, HostPlacementInf
             if (row.target() != 0) {
                 progress.put(
                         row.name(),
-                        new DefaultPlacementDetails.MoveProgress(
+                        new SerializablePlacementDetails.MoveProgress(
                                 receivedBytes(row), ageOfMove.apply(row), lastFailure(row, failures.of(row))));
             }
         }
         ZoneFailureRiskAnalyzer zones = new ZoneFailureRiskAnalyzer(state, survey);
-        return new DefaultPlacementDetails(rooms, sizes, progress, zones.atRisk(), zones.warnings());
+        return new SerializablePlacementDetails(rooms, sizes, progress, zones.atRisk(), zones.warnings());
     }
 
     private long receivedBytes(GroupMetadata row) {

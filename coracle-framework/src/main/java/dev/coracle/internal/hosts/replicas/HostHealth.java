@@ -10,8 +10,8 @@ import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.hosts.root.HostPlacementServices;
 import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
+import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.settings.MemberTiming;
@@ -52,7 +52,7 @@ public final class HostHealth implements HostedGroupsStatus {
     private final long host;
     private final Supplier<GroupCatalogueState> catalogue;
     private final ReplacementHostReadinessGate copies;
-    private final HostPlacementServices placement;
+    private final ReplicaPlacementCoordinator placement;
     private final ReplicaSet replicas;
     private final ReplicaStatusCollector reports;
     private final ReplicaReportCollector survey;
@@ -76,7 +76,7 @@ public final class HostHealth implements HostedGroupsStatus {
             long host,
             Supplier<GroupCatalogueState> catalogue,
             ReplacementHostReadinessGate copies,
-            HostPlacementServices placement,
+            ReplicaPlacementCoordinator placement,
             ReplicaSet replicas,
             ReplicaStatusCollector reports,
             ReplicaReportCollector survey,
@@ -147,7 +147,7 @@ public final class HostHealth implements HostedGroupsStatus {
         String missing = copies.unreadyReason();
         GroupCatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
-        List<ReplicaSlot> own = replicas.own();
+        List<ReplicaLifecycleManager> own = replicas.own();
         int elsewhere = replicas.slots().size() - own.size();
         var unused = reports.ask(own, nowNanos + Math.min(SAMPLE_NANOS, deadlineNanos - nowNanos))
                 .thenAccept(samples -> {
@@ -182,7 +182,7 @@ public final class HostHealth implements HostedGroupsStatus {
         }
         // Stay unready if the running version of the application conflicts with a replica's log. A rolling deployment
         // of that version then stops at this host.
-        for (ReplicaSlot slot : replicas.slots()) {
+        for (ReplicaLifecycleManager slot : replicas.slots()) {
             if (slot.contradictsLog()) {
                 return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
             }
@@ -211,7 +211,7 @@ public final class HostHealth implements HostedGroupsStatus {
             return state.hosts().contains(host) && !placement.declarers().othersLack(group.type());
         }
         ReplicaMetadata replica = row.replicaOn(host);
-        ReplicaSlot slot = replicas.slot(group.name());
+        ReplicaLifecycleManager slot = replicas.slot(group.name());
         if (replica == null || slot == null || slot.isIdleByChoice()) {
             return false;
         }

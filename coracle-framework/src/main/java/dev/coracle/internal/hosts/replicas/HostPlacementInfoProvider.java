@@ -6,11 +6,11 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
-import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.state.ReplicaSizeTracker;
-import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
-import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
 import dev.coracle.internal.status.IncomingSnapshotProgress;
+import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
+import dev.coracle.internal.status.SerializablePlacementDetails.HostRoom;
 import dev.coracle.node.NodeView;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,8 +36,8 @@ public record HostPlacementInfoProvider(
         String leaderZone,
         Map<String, Integer> types,
         List<GroupDeclaration> declarations,
-        Supplier<List<ReplicaSlot>> slots,
-        SharedReplicaFiles files,
+        Supplier<List<ReplicaLifecycleManager>> slots,
+        HostWideReplicaStorage files,
         HeapGauge heap,
         BooleanSupplier awaitsVote) {
     /**
@@ -47,12 +47,12 @@ public record HostPlacementInfoProvider(
     private static final long MIN_LOG_BYTES = 4 << 10;
 
     public HostPlacementInfo get() {
-        List<ReplicaSlot> own = slots.get();
+        List<ReplicaLifecycleManager> own = slots.get();
         Map<Long, HostResourceReport.Arrival> arrivals = new HashMap<>();
         Set<Long> restoring = new HashSet<>();
         Set<Long> leading = new HashSet<>();
         Set<Long> stopped = new HashSet<>();
-        for (ReplicaSlot slot : own) {
+        for (ReplicaLifecycleManager slot : own) {
             GroupMetadata row = slot.row();
             if (row != null && slot.leads()) {
                 leading.add(row.id());
@@ -92,11 +92,11 @@ public record HostPlacementInfoProvider(
      * log first, because each may need extra heap.
      */
     public void refineSizes(long deadlineNanos) {
-        record Candidate(GroupEngine<?, ?, ?> engine, long logBytes) {}
+        record Candidate(GroupMemberAssembler<?, ?, ?> engine, long logBytes) {}
         List<Candidate> candidates = new ArrayList<>();
-        for (ReplicaSlot slot : slots.get()) {
+        for (ReplicaLifecycleManager slot : slots.get()) {
             GroupMetadata row = slot.row();
-            GroupEngine<?, ?, ?> engine = slot.running();
+            GroupMemberAssembler<?, ?, ?> engine = slot.running();
             if (row != null
                     && row.assignment() != null
                     && engine != null
@@ -112,7 +112,7 @@ public record HostPlacementInfoProvider(
         takeSnapshots(candidates.stream().map(Candidate::engine).iterator(), deadlineNanos);
     }
 
-    private static void takeSnapshots(Iterator<? extends GroupEngine<?, ?, ?>> replicas, long deadlineNanos) {
+    private static void takeSnapshots(Iterator<? extends GroupMemberAssembler<?, ?, ?>> replicas, long deadlineNanos) {
         if (replicas.hasNext()) {
             replicas.next()
                     .snapshots()
@@ -122,16 +122,16 @@ public record HostPlacementInfoProvider(
         }
     }
 
-    private static boolean votes(ReplicaSlot slot) {
-        GroupEngine<?, ?, ?> engine = slot.running();
+    private static boolean votes(ReplicaLifecycleManager slot) {
+        GroupMemberAssembler<?, ?, ?> engine = slot.running();
         return engine != null && slot.lastVoters().contains(engine.node().id());
     }
 
-    private static HostResourceReport.Arrival arrival(ReplicaSlot slot) {
-        GroupEngine<?, ?, ?> engine = slot.running();
+    private static HostResourceReport.Arrival arrival(ReplicaLifecycleManager slot) {
+        GroupMemberAssembler<?, ?, ?> engine = slot.running();
         NodeView view = slot.lastView();
         if (engine == null || view == null) {
-            ReplicaSlotStatus status = slot.status();
+            ReplicaLifecycleReport status = slot.status();
             return new HostResourceReport.Arrival(
                     0, 0, Objects.requireNonNullElse(status.whyStopped(), ""), status.isGivenUp());
         }
@@ -150,12 +150,12 @@ public record HostPlacementInfoProvider(
      * <p>If the estimates for the on-heap replicas add up to more than the JVM's heap usage, they are scaled down. They
      * are never scaled up, because the JVM's heap usage also includes garbage.
      */
-    private Map<Long, GroupSize> sizes(List<ReplicaSlot> own) {
+    private Map<Long, GroupSize> sizes(List<ReplicaLifecycleManager> own) {
         record Stored(long group, boolean onHeap, long snapshotBytes, long logBytes) {}
         List<Stored> all = new ArrayList<>();
-        for (ReplicaSlot slot : own) {
+        for (ReplicaLifecycleManager slot : own) {
             GroupMetadata row = slot.row();
-            GroupEngine<?, ?, ?> engine = slot.running();
+            GroupMemberAssembler<?, ?, ?> engine = slot.running();
             if (row != null && engine != null) {
                 ReplicaSizeTracker footprint = engine.replica().footprint();
                 all.add(new Stored(

@@ -5,7 +5,7 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.CommandVersionGate;
-import dev.coracle.internal.version.GroupVersions;
+import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.version.RequireVersionTask;
 import dev.coracle.node.Reply;
 import java.util.Optional;
@@ -18,8 +18,9 @@ import java.util.function.Consumer;
  *
  * @param rootGate raises the root group's required version
  */
-record HostedGroupVersionRequirements(CompatibilityVersion own, GroupVersions hosts, CommandVersionGate rootGate)
-        implements GroupVersions, RequireVersionTask.Leader {
+record HostedGroupVersionRequirements(
+        CompatibilityVersion own, MemberVersionProvider hosts, CommandVersionGate rootGate)
+        implements MemberVersionProvider, RequireVersionTask.Leader {
     @Override
     public CompatibilityVersion required() {
         return hosts.required().max(CompatibilityVersion.ofHosts(own.onDisk()));

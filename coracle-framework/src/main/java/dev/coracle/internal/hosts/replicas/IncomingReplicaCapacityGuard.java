@@ -32,7 +32,7 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
     private final long memberId;
     private final MemberLifecycle lifecycle;
     private final HeapGauge heap;
-    private final SharedReplicaFiles files;
+    private final HostWideReplicaStorage files;
     private final ReplicaLoadingMarkerFile mark;
     private final boolean watchesHeap;
     private volatile boolean ended;
@@ -45,7 +45,7 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
             boolean onDisk,
             MemberLifecycle lifecycle,
             HeapGauge heap,
-            SharedReplicaFiles files) {
+            HostWideReplicaStorage files) {
         this.lifecycle = lifecycle;
         this.heap = heap;
         this.files = files;
@@ -58,7 +58,7 @@ final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener 
      * Returns whether a replica that is about to start needs this guard. It does if it is being moved to this host and
      * has not finished loading its group's state.
      */
-    static boolean isNeeded(GroupMetadata row, ReplicaMetadata replica, SharedReplicaFiles files) {
+    static boolean isNeeded(GroupMetadata row, ReplicaMetadata replica, HostWideReplicaStorage files) {
         return row.assignment() != null
                 && !row.firstMembers().contains(replica.memberId())
                 && ((row.isMoving(replica.host()) && files.extent(replica.key()).lastIndex() == 0)

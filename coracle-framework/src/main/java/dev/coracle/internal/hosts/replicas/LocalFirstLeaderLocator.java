@@ -10,17 +10,17 @@ import dev.coracle.internal.effects.leader.DeliverMessagesTask;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.route.HostedLeaderLocator;
+import dev.coracle.internal.route.GroupLeaderHostLocator;
 import dev.coracle.internal.route.InProcessRpcCaller;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RequestDestination;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
 import dev.coracle.transport.grpc.CallHandler;
@@ -30,14 +30,14 @@ import org.jspecify.annotations.Nullable;
  * Routes the requests of a host's own client through the local replica while that is running, and otherwise through
  * other hosts.
  */
-final class LocalFirstLeaderLocator extends HostedLeaderLocator {
-    private final ReplicaSlot slot;
+final class LocalFirstLeaderLocator extends GroupLeaderHostLocator {
+    private final ReplicaLifecycleManager slot;
     private final long ownHost;
     private final GroupAddressBook contacts;
     private final MonitoredPeerRegistry peers;
 
     LocalFirstLeaderLocator(
-            ReplicaSlot slot,
+            ReplicaLifecycleManager slot,
             long ownHost,
             GroupAddressBook contacts,
             MonitoredPeerRegistry peers,
@@ -51,7 +51,7 @@ final class LocalFirstLeaderLocator extends HostedLeaderLocator {
 
     @Override
     public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
-        GroupEngine<?, ?, ?> local = slot.serving();
+        GroupMemberAssembler<?, ?, ?> local = slot.serving();
         GroupMetadata row = slot.row();
         LeaderTask<?> task = attempt.task();
         if (slot.isDeleted()) {
@@ -93,7 +93,7 @@ final class LocalFirstLeaderLocator extends HostedLeaderLocator {
 
     @Override
     public long leader() {
-        GroupEngine<?, ?, ?> local = slot.serving();
+        GroupMemberAssembler<?, ?, ?> local = slot.serving();
         long leader = local == null ? RawNode.NONE : local.node().leader();
         return leader == RawNode.NONE ? super.leader() : ReplicaMetadata.hostOf(leader);
     }
@@ -113,7 +113,7 @@ final class LocalFirstLeaderLocator extends HostedLeaderLocator {
     }
 
     private @Nullable CallHandler localCalls() {
-        GroupEngine<?, ?, ?> local = slot.running();
+        GroupMemberAssembler<?, ?, ?> local = slot.running();
         return local == null
                 ? null
                 : new ReplicaCallHandler(
@@ -130,6 +130,6 @@ final class LocalFirstLeaderLocator extends HostedLeaderLocator {
     @Override
     protected String explain(Throwable error, MonitoredPeer peer) {
         return (slot.concernsHost() && slot.running() == null ? slot.status().whyNotRunning() + "; " : "")
-                + RpcCalls.text(error);
+                + RpcClientUtils.text(error);
     }
 }

@@ -5,7 +5,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
-import dev.coracle.internal.base.ClusterKindMatcher;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
@@ -14,33 +14,33 @@ import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
-import dev.coracle.internal.hosts.root.HostPlacementServices;
+import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.local.LateBoundNetwork;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.RaftNodeHolder;
 import dev.coracle.internal.member.GroupContext;
-import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.CodecTaskQueue;
 import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestRetryQueue;
-import dev.coracle.internal.request.RequestTimer;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
-import dev.coracle.internal.request.ThirdPartyLeaderForwarder;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestSenderContext;
-import dev.coracle.internal.settings.ClusterLogEntryId;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.HostResourceBudgets;
+import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.state.NativeLogFormat;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.Clock;
 import dev.coracle.node.StorageException;
@@ -66,15 +66,15 @@ public final class ReplicaFactory {
     private final GroupContext root;
     private final CommandVersionGate rootGate;
     private final MemberLifecycle rootLifecycle;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final Clock clock;
     private final LateBoundNetwork network;
-    private final HostPlacementServices placement;
-    private final SharedReplicaFiles files;
+    private final ReplicaPlacementCoordinator placement;
+    private final HostWideReplicaStorage files;
     private final HeapGauge heap;
     private final World.Pools pools;
     private final HostResourceBudgets budgets;
-    private final Consumer<GroupEngine<?, ?, ?>> onReplicaStarted;
+    private final Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted;
 
     /** The registry that tracks which other hosts are reachable. All group clients on this host share it. */
     private final MonitoredPeerRegistry peers;
@@ -97,15 +97,15 @@ public final class ReplicaFactory {
      */
     public ReplicaFactory(
             MemberConfiguration<?, ?, ?> host,
-            GroupEngine<?, ?, ?> rootGroup,
-            MemberResources rootResources,
+            GroupMemberAssembler<?, ?, ?> rootGroup,
+            MemberThreadsAndListeners rootResources,
             LateBoundNetwork network,
-            HostPlacementServices placement,
-            SharedReplicaFiles files,
+            ReplicaPlacementCoordinator placement,
+            HostWideReplicaStorage files,
             HeapGauge heap,
             World.Pools pools,
             HostResourceBudgets budgets,
-            Consumer<GroupEngine<?, ?, ?>> onReplicaStarted) {
+            Consumer<GroupMemberAssembler<?, ?, ?>> onReplicaStarted) {
         this.host = host;
         this.network = network;
         this.placement = placement;
@@ -159,7 +159,7 @@ public final class ReplicaFactory {
      * is not an error, because a joining host may learn of the group later.
      */
     void warnOfStraySkips(GroupCatalogueState state) {
-        for (ClusterLogEntryId entry : host.skippedEntries) {
+        for (LogEntryToSkip entry : host.skippedEntries) {
             if (state.groups().values().stream().noneMatch(row -> row.clusterId() == entry.clusterId())) {
                 LOG.warn(
                         "{}: {} names no group that this host has recorded; compare it with the error",
@@ -194,8 +194,8 @@ public final class ReplicaFactory {
                 .filter(entry -> entry.clusterId() == row.clusterId())
                 .toList();
         ReplicaStorage storage = new ReplicaStorage(files, row, placed, settings.applied);
-        MemberResources resources =
-                new MemberResources(settings, threads.threads(), clock, threads.callbacks(), row.name(), () -> {});
+        MemberThreadsAndListeners resources = new MemberThreadsAndListeners(
+                settings, threads.threads(), clock, threads.callbacks(), row.name(), () -> {});
         MemberLifecycle lifecycle = resources.lifecycle;
         var unusedStop = lifecycle.stopped().thenAccept(this::stopHostIfOutdated);
         try {
@@ -208,8 +208,8 @@ public final class ReplicaFactory {
                     threads.queue(),
                     recipients,
                     () -> Objects.requireNonNull(assembled.get()));
-            GroupEngine<C, R, S> engine =
-                    new GroupEngine<>(settings, resources, new RaftNodeHolder(placed.memberId(), lifecycle), context);
+            GroupMemberAssembler<C, R, S> engine = new GroupMemberAssembler<>(
+                    settings, resources, new RaftNodeHolder(placed.memberId(), lifecycle), context);
             HostedMembershipProtocol protocol = placement.protocol(row, engine, resources);
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
@@ -281,12 +281,12 @@ public final class ReplicaFactory {
                         Dialect.NATIVE,
                         row.clusterId(),
                         hosts.clusterName(),
-                        ClusterKindMatcher.moreSpecific(
+                        ApplicationKindCompatibility.moreSpecific(
                                 settings.kind, row.traits().kind()),
                         placed.memberId(),
                         hosts.incarnation()),
                 new GroupContext.DialectRules(
-                        NativeLogFormat.INSTANCE, placement.rules(row), ThirdPartyLeaderForwarder.NONE),
+                        CoracleLogFormat.INSTANCE, placement.rules(row), NonCoracleLeaderRequestForwarder.NONE),
                 protocol,
                 newRandom(),
                 storage,
@@ -298,7 +298,7 @@ public final class ReplicaFactory {
     }
 
     /** Creates a route from this host to a group's leader. */
-    LeaderRequestRouter newRoute(ReplicaSlot slot, RaftNodeHolder rootNode) {
+    LeaderRequestRouter newRoute(ReplicaLifecycleManager slot, RaftNodeHolder rootNode) {
         RequestRetryQueue parked = new RequestRetryQueue();
         return new RemoteRequestRouter(
                 peers.sender,
@@ -309,11 +309,12 @@ public final class ReplicaFactory {
     }
 
     /** Creates the components of this host's client for a group. */
-    GroupClientComponents newClient(ReplicaSlot slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
+    GroupClientDependencies newClient(
+            ReplicaLifecycleManager slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
         LeaderRequestRouter route = newRoute(slot, rootNode);
-        return new GroupClientComponents(
+        return new GroupClientDependencies(
                 new PendingRequestTracker(
-                        new HostClientRequestContext(route, slot, rootNode),
+                        new HostToGroupRequestContext(route, slot, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),
                         host.budgets.openPending(type.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                         host.requestTimeout,

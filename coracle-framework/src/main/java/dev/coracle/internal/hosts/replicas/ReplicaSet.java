@@ -13,7 +13,7 @@ import dev.coracle.internal.catalogue.PendingGroupDeletion;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicas of one host. There is one {@link ReplicaSlot}, the object that manages a replica, for each group that
+ * The replicas of one host. There is one {@link ReplicaLifecycleManager}, the object that manages a replica, for each group that
  * this host declares or that the cluster's catalogue of groups lists. Thread-safe.
  */
 public final class ReplicaSet {
@@ -45,7 +45,7 @@ public final class ReplicaSet {
 
     private final RaftNodeHolder root;
     private final ReplicaFactory factory;
-    private final SharedReplicaFiles files;
+    private final HostWideReplicaStorage files;
     private final HostedMessageRecipientLookup recipients;
     private final GroupTypeRegistry types;
     private final Consumer<Dropped.Stop> reports;
@@ -54,13 +54,13 @@ public final class ReplicaSet {
      * The replica managers of all groups, by group name. Modified only while holding this object's lock, like the two
      * maps below.
      */
-    private final NavigableMap<String, ReplicaSlot> slots = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, ReplicaLifecycleManager> slots = new ConcurrentSkipListMap<>();
 
     /** The subset of {@code slots} that omits the groups that run only on other hosts. */
-    private final NavigableMap<String, ReplicaSlot> own = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, ReplicaLifecycleManager> own = new ConcurrentSkipListMap<>();
 
     /** The replica managers of deleted groups whose files have not been deleted yet, by group ID. */
-    private final Map<Long, ReplicaSlot> ending = new ConcurrentSkipListMap<>();
+    private final Map<Long, ReplicaLifecycleManager> ending = new ConcurrentSkipListMap<>();
 
     /**
      * The IDs of the deleted groups for which this host has told the catalogue, or is about to tell it, that the local
@@ -74,11 +74,11 @@ public final class ReplicaSet {
     /** The last catalogue state that was processed, or null before the first. Used only on the root group's worker. */
     private @Nullable GroupCatalogueState followed;
 
-    /** Creates the set, with a {@link ReplicaSlot} for each group that the application has declared. */
+    /** Creates the set, with a {@link ReplicaLifecycleManager} for each group that the application has declared. */
     public ReplicaSet(
             RaftNodeHolder root,
             ReplicaFactory factory,
-            SharedReplicaFiles files,
+            HostWideReplicaStorage files,
             GroupTypeRegistry types,
             GroupCatalogueUpdater editor,
             Consumer<Dropped.Stop> reports) {
@@ -96,8 +96,8 @@ public final class ReplicaSet {
         types.plans().forEach((name, plan) -> own.put(name, newSlot(name, plan)));
     }
 
-    private ReplicaSlot newSlot(String name, @Nullable ReplicaStartSettings plan) {
-        ReplicaSlot slot = new ReplicaSlot(name, root.id(), plan, factory, files, recipients);
+    private ReplicaLifecycleManager newSlot(String name, @Nullable ReplicaStartSettings plan) {
+        ReplicaLifecycleManager slot = new ReplicaLifecycleManager(name, root.id(), plan, factory, files, recipients);
         slots.put(name, slot);
         return slot;
     }
@@ -133,7 +133,7 @@ public final class ReplicaSet {
         }
         reportDrops(state.deletions(), downs);
         if (state.deleted() != before.deleted()) {
-            for (ReplicaSlot slot : own.values()) {
+            for (ReplicaLifecycleManager slot : own.values()) {
                 if (state.deletions().declared().contains(GroupNames.setOf(slot.name()))) {
                     slot.refuseIfMissing(
                             "the group was deleted, and no declaration brings it back. Take it out of the builder, or create or restore it. After `cluster restore --without-groups`, go on with `cluster restore-groups`");
@@ -149,14 +149,14 @@ public final class ReplicaSet {
      * completes with the IDs of the voters in the replica's last known configuration.
      */
     private CompletableFuture<List<Long>> end(GroupMetadata deleted) {
-        ReplicaSlot slot = Objects.requireNonNull(slots.remove(deleted.name()));
+        ReplicaLifecycleManager slot = Objects.requireNonNull(slots.remove(deleted.name()));
         ending.put(deleted.id(), slot);
         var unused = slot.delete().thenRun(() -> ending.remove(deleted.id()));
         return slot.down();
     }
 
     private void follow(String name, @Nullable GroupMetadata row) {
-        ReplicaSlot slot = slots.get(name);
+        ReplicaLifecycleManager slot = slots.get(name);
         ReplicaStartSettings declared = types.plans().get(name);
         if (slot == null && (row != null || declared != null)) {
             slot = newSlot(name, declared == null ? types.planFor(Objects.requireNonNull(row)) : declared);
@@ -193,7 +193,7 @@ public final class ReplicaSet {
      * deleted, or if this host has not yet processed the group's catalogue record.
      */
     public @Nullable LeaderRequestRouter routeTo(GroupMetadata group) {
-        ReplicaSlot slot = slots.get(group.name());
+        ReplicaLifecycleManager slot = slots.get(group.name());
         GroupMetadata row = slot == null ? null : slot.row();
         return slot == null || row == null || row.id() != group.id()
                 ? null
@@ -210,7 +210,7 @@ public final class ReplicaSet {
      * Returns the object that manages this host's replica of a group, or null if the group is neither declared nor in
      * the catalogue.
      */
-    public @Nullable ReplicaSlot slot(String name) {
+    public @Nullable ReplicaLifecycleManager slot(String name) {
         return slots.get(name);
     }
 
@@ -218,19 +218,19 @@ public final class ReplicaSet {
      * Returns the object that manages this host's replica of a group, or null if the name no longer belongs to the
      * group with the given ID.
      */
-    public @Nullable ReplicaSlot slot(String name, long id) {
-        ReplicaSlot slot = slots.get(name);
+    public @Nullable ReplicaLifecycleManager slot(String name, long id) {
+        ReplicaLifecycleManager slot = slots.get(name);
         GroupMetadata row = slot == null ? null : slot.row();
         return row != null && row.id() == id ? slot : null;
     }
 
-    /** Returns all slots, sorted by group name. */
-    public List<ReplicaSlot> slots() {
+    /** Returns the managers of all groups, sorted by group name. */
+    public List<ReplicaLifecycleManager> slots() {
         return List.copyOf(slots.values());
     }
 
     /** Returns the replica managers of all groups, except for groups that run only on other hosts. */
-    public List<ReplicaSlot> own() {
+    public List<ReplicaLifecycleManager> own() {
         return List.copyOf(own.values());
     }
 
@@ -244,7 +244,7 @@ public final class ReplicaSet {
         return types.hasEffects()
                 || (factory.requires(CompatibilityVersion.EFFECTS) && hasUnknownTypes())
                 || slots.values().stream()
-                        .map(ReplicaSlot::running)
+                        .map(ReplicaLifecycleManager::running)
                         .anyMatch(engine -> engine != null
                                 && engine.effects().state().origin().hasBegun());
     }
@@ -261,7 +261,7 @@ public final class ReplicaSet {
 
     /** Returns whether the catalogue has a group whose type this host does not have. */
     public boolean hasUnknownTypes() {
-        return slots.values().stream().anyMatch(ReplicaSlot::lacksType);
+        return slots.values().stream().anyMatch(ReplicaLifecycleManager::lacksType);
     }
 
     /**
@@ -269,8 +269,8 @@ public final class ReplicaSet {
      * that replica is not running, or if it is a follower that is being moved between hosts.
      */
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
-        ReplicaSlot slot = id == 0 ? slot(name) : slot(name, id);
-        GroupEngine<?, ?, ?> engine = slot == null ? null : slot.serving();
+        ReplicaLifecycleManager slot = id == 0 ? slot(name) : slot(name, id);
+        GroupMemberAssembler<?, ?, ?> engine = slot == null ? null : slot.serving();
         GroupMetadata row = slot == null ? null : slot.row();
         ReplicaMetadata replica = row == null ? null : row.replicaOn(root.id());
         return engine == null
@@ -281,7 +281,7 @@ public final class ReplicaSet {
     }
 
     /** Creates the components that this host needs to send requests to a group as a client. */
-    public GroupClientComponents newClient(ReplicaSlot slot, GroupTypeSettings<?, ?, ?> type) {
+    public GroupClientDependencies newClient(ReplicaLifecycleManager slot, GroupTypeSettings<?, ?, ?> type) {
         return factory.newClient(slot, type.template(), root);
     }
 
@@ -305,7 +305,7 @@ public final class ReplicaSet {
     /** Transfers the leadership of every group that this host leads to another host. The transfers run concurrently. */
     public CompletableFuture<?> handOver() {
         return forAll(slot -> {
-            GroupEngine<?, ?, ?> running = slot.running();
+            GroupMemberAssembler<?, ?, ?> running = slot.running();
             return running == null
                     ? CompletableFuture.completedFuture(VoidResult.DONE)
                     : running.leadership().handOver();
@@ -320,7 +320,7 @@ public final class ReplicaSet {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    private CompletableFuture<?> forAll(Function<ReplicaSlot, CompletableFuture<?>> step) {
+    private CompletableFuture<?> forAll(Function<ReplicaLifecycleManager, CompletableFuture<?>> step) {
         return CompletableFuture.allOf(own.values().stream().map(step).toArray(CompletableFuture<?>[]::new));
     }
 

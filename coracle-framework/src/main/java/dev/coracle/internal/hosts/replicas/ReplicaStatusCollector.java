@@ -6,8 +6,8 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.internal.base.ReplyCallbacks;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.member.GroupEngine;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.internal.status.WarningClassifier;
 import dev.coracle.node.Clock;
@@ -30,16 +30,16 @@ public final class ReplicaStatusCollector {
     /** The prefix of the warning about a replica whose event loop is stuck or whose queue is full. */
     private static final String NO_ANSWER = "it does not tell its status: ";
 
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final Clock clock;
 
-    public ReplicaStatusCollector(RequestTimer timer, Clock clock) {
+    public ReplicaStatusCollector(RetryAndDeadlineScheduler timer, Clock clock) {
         this.timer = timer;
         this.clock = clock;
     }
 
-    /** Returns a future that completes by the deadline with a status sample of each slot. It never fails. */
-    public CompletableFuture<List<ReplicaStatusSample>> ask(List<ReplicaSlot> slots, long deadlineNanos) {
+    /** Returns a future that completes by the deadline with a status sample of each replica. It never fails. */
+    public CompletableFuture<List<ReplicaStatusSample>> ask(List<ReplicaLifecycleManager> slots, long deadlineNanos) {
         List<CompletableFuture<ReplicaStatusSample>> samples =
                 slots.stream().map(slot -> ask(slot, deadlineNanos)).toList();
         CompletableFuture<List<ReplicaStatusSample>> all = CompletableFuture.allOf(
@@ -61,8 +61,8 @@ public final class ReplicaStatusCollector {
         return all;
     }
 
-    private static CompletableFuture<ReplicaStatusSample> ask(ReplicaSlot slot, long deadlineNanos) {
-        GroupEngine<?, ?, ?> engine = slot.running();
+    private static CompletableFuture<ReplicaStatusSample> ask(ReplicaLifecycleManager slot, long deadlineNanos) {
+        GroupMemberAssembler<?, ?, ?> engine = slot.running();
         if (engine == null || engine.node().get() == null) {
             return CompletableFuture.completedFuture(notRunning(slot));
         }
@@ -77,7 +77,8 @@ public final class ReplicaStatusCollector {
         return sample;
     }
 
-    private static ReplicaStatusSample answered(ReplicaSlot slot, GroupEngine<?, ?, ?> engine, RaftStatus replica) {
+    private static ReplicaStatusSample answered(
+            ReplicaLifecycleManager slot, GroupMemberAssembler<?, ?, ?> engine, RaftStatus replica) {
         // Remove the identity and certificate warnings, which the host's own status already has.
         List<String> warnings = new ArrayList<>(replica.warnings());
         warnings.removeAll(engine.context().identityWarnings());
@@ -112,7 +113,7 @@ public final class ReplicaStatusCollector {
                 engine.status().usage());
     }
 
-    private static ReplicaStatusSample unanswered(ReplicaSlot slot, String reason) {
+    private static ReplicaStatusSample unanswered(ReplicaLifecycleManager slot, String reason) {
         NodeView view = slot.lastView();
         if (view == null || slot.running() == null) {
             return notRunning(slot);
@@ -135,7 +136,7 @@ public final class ReplicaStatusCollector {
                 report(slot, status, status.voters(), List.of()), slot.isPlaced(), true, view.applied(), List.of());
     }
 
-    private static ReplicaStatusSample notRunning(ReplicaSlot slot) {
+    private static ReplicaStatusSample notRunning(ReplicaLifecycleManager slot) {
         GroupStatus.State state =
                 slot.status().whyStopped() == null ? GroupStatus.State.STARTING : GroupStatus.State.STOPPED;
         GroupStatus status = new GroupStatus(
@@ -155,7 +156,7 @@ public final class ReplicaStatusCollector {
     }
 
     private static ReplicaReport report(
-            ReplicaSlot slot, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
+            ReplicaLifecycleManager slot, GroupStatus status, List<Long> voters, List<Long> silentHosts) {
         HostStorage.Extent log = slot.storedLog();
         GroupMetadata row = slot.row();
         long commit = Math.max(log.commit(), status.commit());
@@ -172,14 +173,14 @@ public final class ReplicaStatusCollector {
         return members.stream().map(ReplicaMetadata::hostOf).sorted().toList();
     }
 
-    private static long clusterId(ReplicaSlot slot) {
+    private static long clusterId(ReplicaLifecycleManager slot) {
         GroupMetadata row = slot.row();
         return row == null ? 0 : row.clusterId();
     }
 
     /** Returns why this host knows no leader of a group, or null if it knows one or its replica has stopped. */
-    public static @Nullable String whyLeaderless(ReplicaSlot slot) {
-        GroupEngine<?, ?, ?> engine = slot.running();
+    public static @Nullable String whyLeaderless(ReplicaLifecycleManager slot) {
+        GroupMemberAssembler<?, ?, ?> engine = slot.running();
         if (engine == null) {
             return slot.status().whyStopped() == null && slot.concernsHost()
                     ? slot.status().whyNotRunning()

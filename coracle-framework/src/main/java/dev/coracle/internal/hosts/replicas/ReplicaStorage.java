@@ -5,10 +5,10 @@ import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.checkpoint.DiskStateMachineManager;
-import dev.coracle.internal.effects.state.VerifiedLogRangeStore;
+import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
-import dev.coracle.internal.state.SkippedEntryFiles;
+import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;
 import java.util.concurrent.CompletableFuture;
 
@@ -17,14 +17,15 @@ import java.util.concurrent.CompletableFuture;
  * state, because the catalogue of groups already does.
  */
 final class ReplicaStorage implements GroupStorage {
-    private final SharedReplicaFiles host;
+    private final HostWideReplicaStorage host;
     private final GroupMetadata row;
     private final ReplicaMetadata replica;
     private final StateMachine<?, ?> applied;
 
     private volatile CompletableFuture<?> released = CompletableFuture.completedFuture(VoidResult.DONE);
 
-    ReplicaStorage(SharedReplicaFiles host, GroupMetadata row, ReplicaMetadata replica, StateMachine<?, ?> applied) {
+    ReplicaStorage(
+            HostWideReplicaStorage host, GroupMetadata row, ReplicaMetadata replica, StateMachine<?, ?> applied) {
         this.host = host;
         this.row = row;
         this.replica = replica;
@@ -41,7 +42,7 @@ final class ReplicaStorage implements GroupStorage {
     public void markRunning(MemberLogAndSnapshotStores stores, long term) {}
 
     @Override
-    public SkippedEntryFiles skipFiles() {
+    public SkippedEntryMarkerFiles skipFiles() {
         return host.skipFiles(replica.key());
     }
 
@@ -82,7 +83,7 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public VerifiedLogRangeStore agreements() {
+    public ChecksumVerificationProgressFile agreements() {
         return host.agreementsOf(replica.key());
     }
 }

@@ -4,7 +4,7 @@ import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
 import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.member.GroupEngine;
+import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.node.Failure;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -13,28 +13,28 @@ import org.jspecify.annotations.Nullable;
 /** A placeholder for a hosted replica whose group has not been created yet. Thread-safe. */
 public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final Supplier<String> whyNotRunning;
-    private final GroupEngine<?, ?, ?> root;
-    private final CompletableFuture<GroupEngine<C, R, S>> started;
+    private final GroupMemberAssembler<?, ?, ?> root;
+    private final CompletableFuture<GroupMemberAssembler<C, R, S>> started;
     private final CompletableFuture<StopReason> stopped;
 
     @SuppressWarnings("unchecked") // The caller has checked that the group has types C, R, S.
     public UncreatedReplicaPlaceholder(
-            CompletableFuture<GroupEngine<?, ?, ?>> running,
+            CompletableFuture<GroupMemberAssembler<?, ?, ?>> running,
             Supplier<String> whyNotRunning,
-            GroupEngine<?, ?, ?> root) {
+            GroupMemberAssembler<?, ?, ?> root) {
         this.whyNotRunning = whyNotRunning;
         this.root = root;
-        started = running.thenApply(engine -> (GroupEngine<C, R, S>) engine);
-        stopped = started.thenCompose(GroupEngine::stopped).applyToEither(root.stopped(), reason -> reason);
+        started = running.thenApply(engine -> (GroupMemberAssembler<C, R, S>) engine);
+        stopped = started.thenCompose(GroupMemberAssembler::stopped).applyToEither(root.stopped(), reason -> reason);
     }
 
     /** Returns the replica, or null until it has started. */
-    public @Nullable GroupEngine<C, R, S> engine() {
+    public @Nullable GroupMemberAssembler<C, R, S> engine() {
         return started.getNow(null);
     }
 
     /** Returns the host's root group, which provides the services that all groups on the host share. */
-    public GroupEngine<?, ?, ?> root() {
+    public GroupMemberAssembler<?, ?, ?> root() {
         return root;
     }
 

@@ -5,7 +5,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.member.MemberThreadsAndListeners;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,7 @@ public final class DeclaredGroupCreator {
     private final CommandSender<GroupCatalogueCommand, String> commands;
     private final SupportedGroupTypesQuery types;
     private final InitialReplicaPlacementPlanner assignments;
-    private final MemberResources resources;
+    private final MemberThreadsAndListeners resources;
 
     /**
      * The random seed from which the cluster IDs of new groups are derived. It ensures that groups in different
@@ -38,7 +38,7 @@ public final class DeclaredGroupCreator {
             CommandSender<GroupCatalogueCommand, String> commands,
             SupportedGroupTypesQuery types,
             InitialReplicaPlacementPlanner assignments,
-            MemberResources resources,
+            MemberThreadsAndListeners resources,
             long seed) {
         this.commands = commands;
         this.types = types;

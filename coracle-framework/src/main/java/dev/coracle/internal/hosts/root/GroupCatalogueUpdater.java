@@ -10,7 +10,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.request.RequestTimer;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -39,7 +39,7 @@ public final class GroupCatalogueUpdater {
     private final CommandSender<GroupCatalogueCommand, String> commands;
     private final HostPlacementInfoCollector survey;
     private final World.Worker worker;
-    private final RequestTimer timer;
+    private final RetryAndDeadlineScheduler timer;
     private final MemberTiming timing;
     private final GroupCatalogueChangeDelayer hold;
 
@@ -49,7 +49,7 @@ public final class GroupCatalogueUpdater {
             CommandSender<GroupCatalogueCommand, String> commands,
             HostPlacementInfoCollector survey,
             World.Worker worker,
-            RequestTimer timer,
+            RetryAndDeadlineScheduler timer,
             MemberTiming timing) {
         this.catalogue = catalogue;
         this.root = root;

@@ -10,7 +10,7 @@ import dev.coracle.internal.hosts.planner.HostPlacementInfo;
 import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.rpc.CallKind;
-import dev.coracle.internal.rpc.RpcCalls;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberTiming;
 import dev.coracle.internal.state.Membership;
 import java.time.Duration;
@@ -160,11 +160,13 @@ public final class HostPlacementInfoCollector {
         byte[] request = HostPlacementInfo.writeZones(zones, new ByteWriter().bool(false))
                 .bool(refine)
                 .toByteArray();
-        return RpcCalls.send(caller, 0, address, CallKind.HOST_PROFILE, request, timeout)
-                .thenApply(RpcCalls.decoding(address, HostPlacementInfo::decode))
+        return RpcClientUtils.send(caller, 0, address, CallKind.HOST_PROFILE, request, timeout)
+                .thenApply(RpcClientUtils.decoding(address, HostPlacementInfo::decode))
                 .handleAsync(
                         (profile, error) -> {
-                            if (error != null && RpcCalls.isUnknownKind(CallKind.HOST_PROFILE, RpcCalls.text(error))) {
+                            if (error != null
+                                    && RpcClientUtils.isUnknownKind(
+                                            CallKind.HOST_PROFILE, RpcClientUtils.text(error))) {
                                 older.add(id);
                             } else {
                                 older.remove(id);

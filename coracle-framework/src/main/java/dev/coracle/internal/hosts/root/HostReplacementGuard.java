@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.RefusalPhrase;
+import dev.coracle.internal.base.WireErrorMessagePhrase;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
@@ -88,7 +88,8 @@ final class HostReplacementGuard {
     }
 
     private String refuse(long former, List<String> groups) {
-        String text = MemberIds.nameOf(former) + " had this address, and " + RefusalPhrase.FORMER_HOST_NEEDED.words()
+        String text = MemberIds.nameOf(former) + " had this address, and "
+                + WireErrorMessagePhrase.FORMER_HOST_NEEDED.words()
                 + ": "
                 + String.join(", ", groups.subList(0, Math.min(MAX_NAMED_GROUPS, groups.size())))
                 + (groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "")

@@ -8,7 +8,7 @@ import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.member.MemberResources;
+import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.ReplicaReport;
 import dev.coracle.internal.status.WarningClassifier;
@@ -36,10 +36,10 @@ public final class ReplacementHostReadinessGate {
 
     private final long replaced;
     private final Supplier<Membership> membership;
-    private final HostPlacementServices placement;
+    private final ReplicaPlacementCoordinator placement;
     private final ReplicaReportCollector survey;
     private final DataDirectory directory;
-    private final MemberResources resources;
+    private final MemberThreadsAndListeners resources;
     private final long patienceNanos;
 
     /** The time since which each stuck group has had no working leader, by group ID. */
@@ -55,10 +55,10 @@ public final class ReplacementHostReadinessGate {
     public ReplacementHostReadinessGate(
             long replaced,
             Supplier<Membership> membership,
-            HostPlacementServices placement,
+            ReplicaPlacementCoordinator placement,
             ReplicaReportCollector survey,
             DataDirectory directory,
-            MemberResources resources,
+            MemberThreadsAndListeners resources,
             long patienceNanos) {
         this.replaced = replaced;
         this.membership = membership;

@@ -8,7 +8,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.membership.NativeMembershipPolicy;
+import dev.coracle.internal.membership.ReservedIdMembershipPolicy;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.state.Membership;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * every other group has removed its replica from that host. This way, each group checks for itself that it keeps a
  * majority. The root group's own check says nothing about the other groups.
  */
-public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
+public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy {
     /**
      * The time before a host removal's deadline at which waiting ends and one last attempt is made. If that attempt
      * fails, the caller receives the reason instead of a timeout.
@@ -41,9 +41,9 @@ public final class RootGroupMembershipPolicy extends NativeMembershipPolicy {
     private static final int GROUPS_PER_TIMEOUT = 32;
 
     private final GroupCatalogue catalogue;
-    private final Supplier<HostPlacementServices> placement;
+    private final Supplier<ReplicaPlacementCoordinator> placement;
 
-    public RootGroupMembershipPolicy(GroupCatalogue catalogue, Supplier<HostPlacementServices> placement) {
+    public RootGroupMembershipPolicy(GroupCatalogue catalogue, Supplier<ReplicaPlacementCoordinator> placement) {
         this.placement = placement;
         this.catalogue = catalogue;
     }

@@ -139,8 +139,8 @@ class LaggingLeaderTest {
         rules.afterEntry(index);
     }
 
-    private MessageRecipientSynchronizer addresses() {
-        return new MessageRecipientSynchronizer(rules.state(), withoutMajority, null, null, CLUSTER);
+    private MessageRecipientIdRecorder addresses() {
+        return new MessageRecipientIdRecorder(rules.state(), withoutMajority, null, null, CLUSTER);
     }
 
     private void bind() {

@@ -39,7 +39,7 @@ class RecordedRulesTest {
         long index;
         long nowMillis = 1000;
 
-        Member(int version, int factor, VerifiedLogRangeStore store) {
+        Member(int version, int factor, ChecksumVerificationProgressFile store) {
             machine = new ActiveValueStateMachine<>(0L, Codec.int64(), (value, command, effects) -> {
                 String[] words = command.split(" ", -1);
                 if (words.length == 2) {
@@ -63,7 +63,7 @@ class RecordedRulesTest {
         }
 
         Member(int version, int factor) {
-            this(version, factor, VerifiedLogRangeStore.NONE);
+            this(version, factor, ChecksumVerificationProgressFile.NONE);
         }
 
         Object log(OutboxAndTimerLogEntry entry) {
@@ -115,16 +115,18 @@ class RecordedRulesTest {
     void aStartIsRefusedOnlyWhereTheMemberHadAgreed(@TempDir Path directory) {
         OutboxAndTimerLogEntry.Digest recorded =
                 new Member(0, 1).command("a 100").rules.state().nextDigest(0);
-        VerifiedLogRangeStore agreed = new VerifiedLogRangeFile(World.real().disk(), directory.resolve("agreed"), 1);
+        ChecksumVerificationProgressFile agreed =
+                new VerifiedLogRangeFile(World.real().disk(), directory.resolve("agreed"), 1);
         new Member(0, 1, agreed).command("a 100").log(recorded);
         Member changed = new Member(0, 2, agreed).command("a 100");
         assertThat(changed.rules.mayPin()).isFalse();
         assertThatThrownBy(() -> changed.log(recorded))
                 .isInstanceOf(OutboxAndTimerStateHandler.MismatchException.class);
         assertThat(new VerifiedLogRangeFile(World.real().disk(), directory.resolve("agreed"), 2).read())
-                .isEqualTo(VerifiedLogRangeStore.Range.EMPTY);
+                .isEqualTo(ChecksumVerificationProgressFile.Range.EMPTY);
 
-        VerifiedLogRangeStore warned = new VerifiedLogRangeFile(World.real().disk(), directory, 1);
+        ChecksumVerificationProgressFile warned =
+                new VerifiedLogRangeFile(World.real().disk(), directory, 1);
         for (int start = 0; start < 2; start++) {
             Member follower = new Member(0, 2, warned).command("a 100");
             follower.log(recorded);
@@ -140,16 +142,17 @@ class RecordedRulesTest {
     @Test
     void aRecoveryKeepsOnlyARangeWithinItsLog(@TempDir Path directory) throws Exception {
         VerifiedLogRangeFile file = VerifiedLogRangeFile.ofReplica(World.real().disk(), directory);
-        file.replace(new VerifiedLogRangeStore.Range(0, 9));
+        file.replace(new ChecksumVerificationProgressFile.Range(0, 9));
         file.beforeRecovery(10);
         assertThat(file.read().last()).isEqualTo(9);
         file.beforeRecovery(8);
-        assertThat(file.read()).isEqualTo(VerifiedLogRangeStore.Range.EMPTY);
+        assertThat(file.read()).isEqualTo(ChecksumVerificationProgressFile.Range.EMPTY);
     }
 
     @Test
     void aRolledBackMemberStartsAlthoughTheNewerVersionHadAgreed(@TempDir Path directory) {
-        VerifiedLogRangeStore store = new VerifiedLogRangeFile(World.real().disk(), directory, 1);
+        ChecksumVerificationProgressFile store =
+                new VerifiedLogRangeFile(World.real().disk(), directory, 1);
         Member upgraded = new Member(2, 2, store).command("a 100");
         OutboxAndTimerLogEntry.Digest recorded = upgraded.rules.state().nextDigest(2);
         upgraded.log(recorded);

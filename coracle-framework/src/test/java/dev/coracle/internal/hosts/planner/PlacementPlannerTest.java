@@ -14,10 +14,10 @@ import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.rpc.RpcCalls;
-import dev.coracle.internal.status.DefaultPlacementDetails.GroupSize;
-import dev.coracle.internal.status.DefaultPlacementDetails.HostRoom;
+import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.status.PlacementStatusCodec;
+import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
+import dev.coracle.internal.status.SerializablePlacementDetails.HostRoom;
 import dev.coracle.raft.ConfState;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -373,8 +373,8 @@ class PlacementPlannerTest {
         assertThat(profile.failures()).containsExactly(new FailedReplicaMove(1, 4, "a reason", true));
     }
 
-    private static <T> void fuzz(T value, byte[] encoded, RpcCalls.Decoder<T> decoder) {
-        assertThat(RpcCalls.decoding("", decoder).apply(encoded)).isEqualTo(value);
+    private static <T> void fuzz(T value, byte[] encoded, RpcClientUtils.Decoder<T> decoder) {
+        assertThat(RpcClientUtils.decoding("", decoder).apply(encoded)).isEqualTo(value);
         new Mutations(value.getClass().getSimpleName(), 1).read(encoded, 2_000, 1 << 20, bytes -> {
             try {
                 return decoder.decode(bytes) != null;

@@ -190,7 +190,7 @@ public final class LongPollSender {
                 poll.complete(reply);
             } else if (!timedOut
                     && !StoreFailures.isOverload(problem)
-                    && (failure == null || !StoreRefusalPhrase.STARTING.matches(failure))) {
+                    && (failure == null || !StoreErrorMessagePrefix.STARTING.matches(failure))) {
                 poll.completeExceptionally(problem);
             } else {
                 if (scheduler.nanoTime() - poll.sinceNanos >= TIMEOUT.toNanos()) {

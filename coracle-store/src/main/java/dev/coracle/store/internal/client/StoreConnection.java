@@ -21,7 +21,7 @@ public interface StoreConnection extends AutoCloseable {
 
     /**
      * Sends one attempt of a request by calling {@code send}, unless this process has too many writes in flight. In
-     * that case, the attempt fails with {@link StoreRefusalPhrase#STARTING}, which makes the caller retry later.
+     * that case, the attempt fails with {@link StoreErrorMessagePrefix#STARTING}, which makes the caller retry later.
      */
     default CompletableFuture<StoreResponse> pace(Request request, Supplier<CompletableFuture<StoreResponse>> send) {
         return send.get();

@@ -39,7 +39,7 @@ public final class StoreFailures {
         if (cause(failure) instanceof RaftException raft) {
             return raft.kind() != RaftException.Kind.REFUSED
                     || raft.certainty() != RaftException.Certainty.NOT_DONE
-                    || StoreRefusalPhrase.MEMBER_FAULT.matches(raft);
+                    || StoreErrorMessagePrefix.MEMBER_FAULT.matches(raft);
         }
         return is(StoreException.Kind.OVERLOADED, failure);
     }
@@ -50,7 +50,7 @@ public final class StoreFailures {
     static RuntimeException orFull(RaftException failure) {
         // Convert only if the command certainly had no effect (NOT_DONE). Otherwise an earlier attempt may have been
         // applied despite the refusal.
-        return failure.certainty() == RaftException.Certainty.NOT_DONE && StoreRefusalPhrase.FULL.matches(failure)
+        return failure.certainty() == RaftException.Certainty.NOT_DONE && StoreErrorMessagePrefix.FULL.matches(failure)
                 ? new StoreException(
                         StoreException.Kind.FULL,
                         String.valueOf(

@@ -9,10 +9,10 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.Watch;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
 import dev.coracle.store.internal.model.StoreResponse;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -153,7 +153,7 @@ public final class StoreKeyValueClient implements Keys {
     public Watch watch(Span span, long fromRevision, Consumer<List<Event>> listener) {
         if (span.isEmpty() || span.key().isEmpty()) {
             throw new IllegalArgumentException(
-                    "span: " + StructureKeyNaming.quote(span.key()) + " to " + StructureKeyNaming.quote(span.end())
+                    "span: " + LockAndMapKeyNaming.quote(span.key()) + " to " + LockAndMapKeyNaming.quote(span.end())
                             + " must begin with a key that is not empty, and end behind it");
         }
         if (fromRevision <= 0) {

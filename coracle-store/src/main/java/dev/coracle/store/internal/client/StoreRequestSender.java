@@ -198,7 +198,7 @@ public final class StoreRequestSender {
         RaftException raft = RaftException.of(failure);
         boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
                 && raft.certainty() != RaftException.Certainty.UNKNOWN;
-        if (!expired && !StoreRefusalPhrase.STARTING.matches(failure)) {
+        if (!expired && !StoreErrorMessagePrefix.STARTING.matches(failure)) {
             outcome.completeExceptionally(StoreFailures.orFull(raft));
         } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
             if (expired) {

@@ -6,9 +6,9 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.Watch;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -195,7 +195,7 @@ public final class WatchManager {
             if (failure == null) {
                 ended.complete(this);
             } else if (ended.completeExceptionally(new CompletionException(failure))) {
-                LOG.warn("the watch of {} has ended", StructureKeyNaming.quote(span.key()), failure);
+                LOG.warn("the watch of {} has ended", LockAndMapKeyNaming.quote(span.key()), failure);
             }
         }
 

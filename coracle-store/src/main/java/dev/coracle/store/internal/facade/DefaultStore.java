@@ -25,9 +25,9 @@ import dev.coracle.store.internal.client.WatchManager;
 import dev.coracle.store.internal.lock.LeaseKeeper;
 import dev.coracle.store.internal.lock.LockListingService;
 import dev.coracle.store.internal.lock.LockManager;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -108,32 +108,32 @@ public final class DefaultStore implements Store {
 
     @Override
     public FencedLock lock(String name) {
-        return locks.lock(StructureKeyNaming.escape(name));
+        return locks.lock(LockAndMapKeyNaming.escape(name));
     }
 
     @Override
     public FencedLock lockAt(String name) {
-        return locks.lock(StructureKeyNaming.check(name));
+        return locks.lock(LockAndMapKeyNaming.check(name));
     }
 
     @Override
     public Election election(String name) {
-        return locks.election(StructureKeyNaming.escape(name), keys, watches);
+        return locks.election(LockAndMapKeyNaming.escape(name), keys, watches);
     }
 
     @Override
     public Election electionAt(String name) {
-        return locks.election(StructureKeyNaming.check(name), keys, watches);
+        return locks.election(LockAndMapKeyNaming.check(name), keys, watches);
     }
 
     @Override
     public FencedReadWriteLock readWriteLock(String name) {
-        return locks.readWriteLock(StructureKeyNaming.escape(name));
+        return locks.readWriteLock(LockAndMapKeyNaming.escape(name));
     }
 
     @Override
     public FencedSemaphore semaphore(String name, int permits) {
-        return locks.semaphore(StructureKeyNaming.escape(name), permits);
+        return locks.semaphore(LockAndMapKeyNaming.escape(name), permits);
     }
 
     @Override

@@ -8,7 +8,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.model.CounterValueParser;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.util.concurrent.CompletableFuture;
 
 /** Implements {@link Counter} as a single key of the store. */
@@ -20,7 +20,7 @@ final class KeyBackedCounter implements Counter {
     KeyBackedCounter(String name, Keys keys, StoreCallbackScheduler scheduler) {
         this.keys = keys;
         this.scheduler = scheduler;
-        key = StructureKeyNaming.utf8("name", "counter:" + StructureKeyNaming.escape(name));
+        key = LockAndMapKeyNaming.utf8("name", "counter:" + LockAndMapKeyNaming.escape(name));
     }
 
     @Override

@@ -17,7 +17,7 @@ import dev.coracle.store.internal.client.StoreCallTracer;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.WatchManager;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,7 +55,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
         this.watches = watches;
         this.scheduler = scheduler;
         this.timeout = timeout;
-        prefix = StructureKeyNaming.utf8("name", "map:" + StructureKeyNaming.escape(name) + "/");
+        prefix = LockAndMapKeyNaming.utf8("name", "map:" + LockAndMapKeyNaming.escape(name) + "/");
     }
 
     @Override
@@ -201,7 +201,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
         if (scheduler.nanoTime() - startNanos >= timeout.toNanos()) {
             throw StoreFailures.retryable(
                     RaftException.Kind.TIMED_OUT,
-                    "key: others kept changing " + StructureKeyNaming.quote(keyOf(key)) + " for " + timeout.toMillis()
+                    "key: others kept changing " + LockAndMapKeyNaming.quote(keyOf(key)) + " for " + timeout.toMillis()
                             + " ms; use a lock or a counter");
         }
     }
@@ -284,7 +284,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
     }
 
     private ByteString keyOf(String key) {
-        return prefix.concat(StructureKeyNaming.utf8("key", key));
+        return prefix.concat(LockAndMapKeyNaming.utf8("key", key));
     }
 
     private Span spanOf(String key) {
@@ -300,7 +300,7 @@ final class KeyBackedMap<V> implements StoreMap<V> {
             return values.decode(entry.value().toByteArray());
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "the value of " + StructureKeyNaming.quote(entry.key()) + " does not fit the map's codec: "
+                    "the value of " + LockAndMapKeyNaming.quote(entry.key()) + " does not fit the map's codec: "
                             + e.getMessage(),
                     e);
         }

@@ -6,7 +6,7 @@ import dev.coracle.store.HoldLostException;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreResultFuture;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -176,7 +176,7 @@ final class AcquiredLockHandle implements Hold {
 
     HoldLostException lostException() {
         return new HoldLostException(
-                "the hold of " + StructureKeyNaming.quote(claim.key) + " with token " + token + " is lost: "
+                "the hold of " + LockAndMapKeyNaming.quote(claim.key) + " with token " + token + " is lost: "
                         + end.getNow(Optional.empty())
                                 .orElse(claim.wasFoundDeleted() ? FOUND_DELETED : claim.lease.lossReason())
                         + ". Another process may have had it meanwhile");
@@ -184,6 +184,6 @@ final class AcquiredLockHandle implements Hold {
 
     @Override
     public String toString() {
-        return "hold of " + StructureKeyNaming.quote(claim.key) + " with token " + token;
+        return "hold of " + LockAndMapKeyNaming.quote(claim.key) + " with token " + token;
     }
 }

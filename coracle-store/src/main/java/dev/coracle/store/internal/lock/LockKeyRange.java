@@ -6,7 +6,7 @@ import dev.coracle.store.LockState.Kind;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -29,9 +29,9 @@ record LockKeyRange(Kind kind, String name, Span span) {
     private static final Pattern CLAIM = Pattern.compile("(?s).+/0*(\\p{XDigit}{1,16})(?:-\\d+)?");
 
     private static final Pattern OF_READ_WRITE =
-            Pattern.compile(StructureKeyNaming.READ_WRITE_LOCKS + "([^/]+)/(read|write)/[^/]+");
+            Pattern.compile(LockAndMapKeyNaming.READ_WRITE_LOCKS + "([^/]+)/(read|write)/[^/]+");
     private static final Pattern OF_SEMAPHORE =
-            Pattern.compile(StructureKeyNaming.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
+            Pattern.compile(LockAndMapKeyNaming.SEMAPHORES + "([^/]+)/\\d+/(wait|held)/[^/]+");
 
     /**
      * The holders and waiters of a lock, in queue order. The lists may be truncated.
@@ -47,8 +47,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
             return null;
         }
         String text = key.toStringUtf8();
-        if (text.startsWith(StructureKeyNaming.SHEDLOCK)) {
-            return new LockKeyRange(Kind.SHEDLOCK, text.substring(StructureKeyNaming.SHEDLOCK.length()), Span.of(key));
+        if (text.startsWith(LockAndMapKeyNaming.SHEDLOCK)) {
+            return new LockKeyRange(Kind.SHEDLOCK, text.substring(LockAndMapKeyNaming.SHEDLOCK.length()), Span.of(key));
         }
         Matcher claim = CLAIM.matcher(text);
         if (!claim.matches() || Long.parseUnsignedLong(claim.group(1), 16) != entry.lease()) {
@@ -63,32 +63,32 @@ record LockKeyRange(Kind kind, String name, Span span) {
             return inParent(Kind.SEMAPHORE, semaphore, folder);
         }
         return new LockKeyRange(
-                Kind.LOCK, StructureKeyNaming.unescape(text.substring(0, text.lastIndexOf('/'))), Span.prefix(folder));
+                Kind.LOCK, LockAndMapKeyNaming.unescape(text.substring(0, text.lastIndexOf('/'))), Span.prefix(folder));
     }
 
     private static LockKeyRange inParent(Kind kind, Matcher parts, ByteString folder) {
         ByteString parent = folder.substring(0, folder.size() - parts.group(2).length() - 1);
-        return new LockKeyRange(kind, StructureKeyNaming.unescape(parts.group(1)), Span.prefix(parent));
+        return new LockKeyRange(kind, LockAndMapKeyNaming.unescape(parts.group(1)), Span.prefix(parent));
     }
 
     /** Returns the key ranges that contain all locks whose names begin with the given prefix. */
     static List<Span> spansOfPrefix(String prefix) {
-        return spans(prefix, "", Span.prefix(StructureKeyNaming.SHEDLOCK + prefix));
+        return spans(prefix, "", Span.prefix(LockAndMapKeyNaming.SHEDLOCK + prefix));
     }
 
     /** Returns the key ranges that contain the locks of all kinds with the given name. */
     static List<Span> spansOfName(String name) {
-        return spans(name, "/", Span.of(StructureKeyNaming.SHEDLOCK + name));
+        return spans(name, "/", Span.of(LockAndMapKeyNaming.SHEDLOCK + name));
     }
 
     private static List<Span> spans(String name, String end, Span shedLock) {
-        String escaped = StructureKeyNaming.escapePrefix(name);
+        String escaped = LockAndMapKeyNaming.escapePrefix(name);
         return Stream.concat(
                         Stream.of(
                                         name,
                                         escaped,
-                                        StructureKeyNaming.READ_WRITE_LOCKS + escaped,
-                                        StructureKeyNaming.SEMAPHORES + escaped)
+                                        LockAndMapKeyNaming.READ_WRITE_LOCKS + escaped,
+                                        LockAndMapKeyNaming.SEMAPHORES + escaped)
                                 .map(start -> Span.prefix(start + end)),
                         Stream.of(shedLock))
                 .distinct()
@@ -102,7 +102,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
     Op.Txn read(int limit) {
         return kind == Kind.SEMAPHORE
                 ? Op.all(
-                        oldest(below(StructureKeyNaming.HELD), limit), oldest(below(StructureKeyNaming.WAITING), limit))
+                        oldest(below(LockAndMapKeyNaming.HELD), limit),
+                        oldest(below(LockAndMapKeyNaming.WAITING), limit))
                 : Op.all(oldest(span, 2L * limit));
     }
 
@@ -141,7 +142,7 @@ record LockKeyRange(Kind kind, String name, Span span) {
      */
     Op.Txn readHolder(long token) {
         Op.Get own = new Op.Get(
-                kind == Kind.SEMAPHORE ? below(StructureKeyNaming.HELD) : span,
+                kind == Kind.SEMAPHORE ? below(LockAndMapKeyNaming.HELD) : span,
                 0,
                 1,
                 Op.Get.Sort.KEY,
@@ -149,7 +150,7 @@ record LockKeyRange(Kind kind, String name, Span span) {
                 Op.Get.Content.KEYS,
                 new Op.Get.Bounds(token, token),
                 Op.Get.Bounds.NONE);
-        return Op.all(own, oldest(span, 1), oldest(below(StructureKeyNaming.WRITE), 1));
+        return Op.all(own, oldest(span, 1), oldest(below(LockAndMapKeyNaming.WRITE), 1));
     }
 
     /**
@@ -170,6 +171,6 @@ record LockKeyRange(Kind kind, String name, Span span) {
     }
 
     boolean isReader(KeyValue entry) {
-        return kind == Kind.READ_WRITE_LOCK && below(StructureKeyNaming.READ).contains(entry.key());
+        return kind == Kind.READ_WRITE_LOCK && below(LockAndMapKeyNaming.READ).contains(entry.key());
     }
 }

@@ -13,7 +13,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreFailures;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -68,7 +68,7 @@ public final class LockListingService implements LockDirectory {
             return ByteString.copyFrom(HexFormat.of().parseHex(cursor));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "cursor: " + StructureKeyNaming.quote(ByteString.copyFromUtf8(cursor))
+                    "cursor: " + LockAndMapKeyNaming.quote(ByteString.copyFromUtf8(cursor))
                             + " must be empty, or the one that an earlier page has given",
                     e);
         }
@@ -82,7 +82,7 @@ public final class LockListingService implements LockDirectory {
     private CompletableFuture<List<LockKeyRange>> queues(String name) {
         return new LockKeyScanner(
                         keys,
-                        LockKeyRange.spansOfName(StructureKeyNaming.check(name)),
+                        LockKeyRange.spansOfName(LockAndMapKeyNaming.check(name)),
                         name::equals,
                         ByteString.EMPTY,
                         MAX_LOCKS)
@@ -92,7 +92,7 @@ public final class LockListingService implements LockDirectory {
                         throw new StoreException(
                                 StoreException.Kind.RESULT_TOO_LARGE,
                                 "name: too many keys that are not a lock's begin with "
-                                        + StructureKeyNaming.quote(ByteString.copyFromUtf8(name + "/"))
+                                        + LockAndMapKeyNaming.quote(ByteString.copyFromUtf8(name + "/"))
                                         + "; name a lock");
                     }
                     return found.queues();
@@ -121,7 +121,7 @@ public final class LockListingService implements LockDirectory {
 
     @Override
     public CompletableFuture<Optional<Contender>> free(String name, long token) {
-        StructureKeyNaming.check(name);
+        LockAndMapKeyNaming.check(name);
         return scheduler.forApplication(requireAdministrator()
                 .thenCompose(allowed -> queues(name))
                 .thenCompose(queues -> each(queues, queue -> free(queue, token)))

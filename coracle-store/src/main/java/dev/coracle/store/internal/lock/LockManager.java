@@ -15,7 +15,7 @@ import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreLogging;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.client.WatchManager;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -55,16 +55,16 @@ public final class LockManager {
     }
 
     private AcquisitionQueue exclusive(String name) {
-        Span queue = Span.prefix(StructureKeyNaming.utf8("name", name + "/"));
+        Span queue = Span.prefix(LockAndMapKeyNaming.utf8("name", name + "/"));
         return new AcquisitionQueue(new FifoLockGrantPolicy(queue, queue));
     }
 
     /** Returns the read-write lock with the given name, which must already be escaped. */
     public FencedReadWriteLock readWriteLock(String name) {
-        String prefix = StructureKeyNaming.READ_WRITE_LOCKS + name + "/";
-        Span all = Span.prefix(StructureKeyNaming.utf8("name", prefix));
-        Span readers = Span.prefix(prefix + StructureKeyNaming.READ);
-        Span writers = Span.prefix(prefix + StructureKeyNaming.WRITE);
+        String prefix = LockAndMapKeyNaming.READ_WRITE_LOCKS + name + "/";
+        Span all = Span.prefix(LockAndMapKeyNaming.utf8("name", prefix));
+        Span readers = Span.prefix(prefix + LockAndMapKeyNaming.READ);
+        Span writers = Span.prefix(prefix + LockAndMapKeyNaming.WRITE);
         return new LockPair(
                 QueueBasedLock.forReaders(
                         new AcquisitionQueue(new FifoLockGrantPolicy(readers, writers)), threadHolds, writers),
@@ -241,7 +241,7 @@ public final class LockManager {
             lostHolds.incrementAndGet();
             LOG.warn(
                     "the hold of {} with token {} is lost: {}",
-                    StructureKeyNaming.quote(queue.key()),
+                    LockAndMapKeyNaming.quote(queue.key()),
                     won.token(),
                     reason);
         }

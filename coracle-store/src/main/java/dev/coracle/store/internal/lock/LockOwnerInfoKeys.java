@@ -1,7 +1,7 @@
 package dev.coracle.store.internal.lock;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.time.Instant;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * harmless, since tokens are never reused.
  */
 final class LockOwnerInfoKeys {
-    static final String PREFIX = StructureKeyNaming.PROCESSES;
+    static final String PREFIX = LockAndMapKeyNaming.PROCESSES;
 
     private static final int TOKENS_PER_GROUP = 256;
 

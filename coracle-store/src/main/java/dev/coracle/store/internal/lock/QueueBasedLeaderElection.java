@@ -12,7 +12,7 @@ import dev.coracle.store.Watch;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreLogging;
 import dev.coracle.store.internal.client.WatchManager;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -47,24 +47,24 @@ final class QueueBasedLeaderElection implements Election {
 
     @Override
     public AcquiredLockHandle campaign(String value) throws InterruptedException {
-        return contest.enter(StructureKeyNaming.utf8("value", value), LockAcquisition.FOREVER)
+        return contest.enter(LockAndMapKeyNaming.utf8("value", value), LockAcquisition.FOREVER)
                 .orElseThrow();
     }
 
     @Override
     public Optional<Hold> tryCampaign(String value, Duration timeout) throws InterruptedException {
-        return contest.enter(StructureKeyNaming.utf8("value", value), LockManager.nanosOf(timeout))
+        return contest.enter(LockAndMapKeyNaming.utf8("value", value), LockManager.nanosOf(timeout))
                 .map(Hold.class::cast);
     }
 
     @Override
     public CompletableFuture<Hold> campaignAsync(String value) {
-        return contest.enterAsync(StructureKeyNaming.utf8("value", value));
+        return contest.enterAsync(LockAndMapKeyNaming.utf8("value", value));
     }
 
     @Override
     public CompletableFuture<Optional<Hold>> tryCampaignAsync(String value, Duration timeout) {
-        return contest.enterAsync(StructureKeyNaming.utf8("value", value), timeout);
+        return contest.enterAsync(LockAndMapKeyNaming.utf8("value", value), timeout);
     }
 
     @Override

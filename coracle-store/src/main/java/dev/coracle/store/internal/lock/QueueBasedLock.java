@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.coracle.store.FencedLock;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -153,6 +153,6 @@ final class QueueBasedLock implements FencedLock {
 
     @Override
     public String toString() {
-        return "the lock " + StructureKeyNaming.quote(contest.queue.key());
+        return "the lock " + LockAndMapKeyNaming.quote(contest.queue.key());
     }
 }

@@ -2,7 +2,7 @@ package dev.coracle.store.internal.lock;
 
 import dev.coracle.store.FencedSemaphore;
 import dev.coracle.store.Hold;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +46,6 @@ final class QueueBasedSemaphore implements FencedSemaphore {
 
     @Override
     public String toString() {
-        return "the semaphore " + StructureKeyNaming.quote(contest.queue.key());
+        return "the semaphore " + LockAndMapKeyNaming.quote(contest.queue.key());
     }
 }

@@ -11,9 +11,9 @@ import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreFailures;
 import dev.coracle.store.internal.client.StoreRequestSender;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -68,11 +68,11 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
         }
         this.permits = permits;
         this.requests = requests;
-        String prefix = StructureKeyNaming.SEMAPHORES + name + "/";
-        named = Span.prefix(StructureKeyNaming.utf8("name", prefix));
+        String prefix = LockAndMapKeyNaming.SEMAPHORES + name + "/";
+        named = Span.prefix(LockAndMapKeyNaming.utf8("name", prefix));
         agreeing = Span.prefix(prefix + permits + "/");
-        holders = Span.prefix(prefix + permits + "/" + StructureKeyNaming.HELD);
-        waiters = Span.prefix(prefix + permits + "/" + StructureKeyNaming.WAITING);
+        holders = Span.prefix(prefix + permits + "/" + LockAndMapKeyNaming.HELD);
+        waiters = Span.prefix(prefix + permits + "/" + LockAndMapKeyNaming.WAITING);
     }
 
     @Override
@@ -149,8 +149,8 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
             throw new StoreException(
                     StoreException.Kind.INVALID,
                     "permits: " + permits + " differs from the "
-                            + StructureKeyNaming.quote(ByteString.copyFromUtf8(theirs))
-                            + " with which others hold or await " + StructureKeyNaming.quote(named.key())
+                            + LockAndMapKeyNaming.quote(ByteString.copyFromUtf8(theirs))
+                            + " with which others hold or await " + LockAndMapKeyNaming.quote(named.key())
                             + "; use the same number everywhere, or wait until nobody uses the semaphore");
         }
     }

@@ -2,7 +2,7 @@ package dev.coracle.store.internal.member;
 
 import dev.coracle.CommandRefusedException;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.RevisionHistory;
 import dev.coracle.store.internal.model.StoreState;
@@ -113,13 +113,13 @@ final class HeapAdmissionGate {
             return;
         }
         if (!caughtUp) {
-            throw StoreRefusalPhrase.STARTING.exception();
+            throw StoreErrorMessagePrefix.STARTING.exception();
         }
         requireRoomForItself(cost, state);
         boolean fits = lockRoom.admits(request, tightest, state) || tightest.freeBytes(state) > 0;
         StoreState.Growth growth = fits ? StoreState.Growth.NONE : growthBy(request, state);
         if (growth == StoreState.Growth.NET) {
-            throw StoreRefusalPhrase.FULL.exception(StoreCapacityUsage.ofHeap(tightest, state));
+            throw StoreErrorMessagePrefix.FULL.exception(StoreCapacityUsage.ofHeap(tightest, state));
         }
         // A snapshot in progress or a watch can keep old versions of the store in memory. Count that memory only in a
         // single-member cluster, and only the part that exceeds the amount allowed for a normal history compaction.
@@ -134,7 +134,7 @@ final class HeapAdmissionGate {
                     || admitted >= unaskedLimit
                     || !hasRoom(cost, pending + earlierBytes, state)) {
                 heldBack = true;
-                throw StoreRefusalPhrase.STARTING.exception();
+                throw StoreErrorMessagePrefix.STARTING.exception();
             }
             admitted += cost;
             pending += cost;
@@ -158,8 +158,8 @@ final class HeapAdmissionGate {
     private void requireRoomForItself(long cost, StoreState state) {
         for (HeapBudget budget : budgets) {
             if (cost > HUGE_BYTES && cost / WriteHeapCostEstimator.COPIES > budget.historyBytes(state)) {
-                throw StoreRefusalPhrase.FULL.exception("the transaction has too many puts, since " + budget.describe()
-                        + "; split it, or restart that member with a larger heap (-Xmx)");
+                throw StoreErrorMessagePrefix.FULL.exception("the transaction has too many puts, since "
+                        + budget.describe() + "; split it, or restart that member with a larger heap (-Xmx)");
             }
         }
     }

@@ -4,7 +4,7 @@ import dev.coracle.Heap;
 import dev.coracle.Member;
 import dev.coracle.Raft;
 import dev.coracle.store.Store;
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
@@ -128,7 +128,10 @@ final class HeapBudgetMonitor {
         }
         if (fullness.isHeapFull() && nowNanos - nextWarningNanos >= 0) {
             nextWarningNanos = nowNanos + WARNING_NANOS;
-            LOG.warn("{}{}", StoreRefusalPhrase.FULL.words(), StoreCapacityUsage.ofHeap(tightest, fullness.state()));
+            LOG.warn(
+                    "{}{}",
+                    StoreErrorMessagePrefix.FULL.words(),
+                    StoreCapacityUsage.ofHeap(tightest, fullness.state()));
         }
         long limit = fullness.state().limits().liveBytes();
         if (limit > tightest.limitBytes() && limit != warnedLimit) {

@@ -4,9 +4,9 @@ import dev.coracle.node.Clock;
 import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.internal.model.LeaseState;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -108,7 +108,7 @@ final class LeaseExpiryTracker {
             seenRevision = state.revision();
             for (Event event : state.history().eventsAt(seenRevision)) {
                 KeyValue entry = event.entry();
-                if (entry.lease() != 0 && StructureKeyNaming.isQueueKey(entry.key(), entry.lease())) {
+                if (entry.lease() != 0 && LockAndMapKeyNaming.isQueueKey(entry.key(), entry.lease())) {
                     prefer(entry.lease());
                 }
             }
@@ -121,7 +121,7 @@ final class LeaseExpiryTracker {
         byDue.values().forEach(NavigableSet::clear);
         state.leases().forEach((id, lease) -> {
             note(id, lease);
-            if (lease.keys().stream().anyMatch(key -> StructureKeyNaming.isQueueKey(key, id))) {
+            if (lease.keys().stream().anyMatch(key -> LockAndMapKeyNaming.isQueueKey(key, id))) {
                 prefer(id);
             }
         });

@@ -3,8 +3,8 @@ package dev.coracle.store.internal.member;
 import dev.coracle.Consistency;
 import dev.coracle.Raft;
 import dev.coracle.World;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.client.StoreLogging;
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
 import dev.coracle.store.internal.client.TracedCall;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -181,7 +181,7 @@ final class LocalQueryRouter {
         }
         // Fail the long polls that wait on the local state with a retryable error. Their callers then send them again,
         // and they are routed to the leader.
-        open.forEach(answer -> answer.completeExceptionally(StoreRefusalPhrase.STARTING.exception()));
+        open.forEach(answer -> answer.completeExceptionally(StoreErrorMessagePrefix.STARTING.exception()));
         if (now) {
             LOG.warn("this process's member does not keep up, so its locks, watches and reads use the leader");
         } else {

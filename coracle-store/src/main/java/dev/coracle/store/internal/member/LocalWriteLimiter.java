@@ -1,6 +1,6 @@
 package dev.coracle.store.internal.member;
 
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
@@ -38,7 +38,7 @@ final class LocalWriteLimiter {
         boolean sent = false;
         try {
             if (underWay.getAndAdd(cost) >= tightest.roomBeside(cost, state)) {
-                return CompletableFuture.failedFuture(StoreRefusalPhrase.STARTING.exception());
+                return CompletableFuture.failedFuture(StoreErrorMessagePrefix.STARTING.exception());
             }
             CompletableFuture<StoreResponse> reply = send.get();
             var unused = reply.whenComplete((done, failure) -> underWay.addAndGet(-cost));

@@ -2,9 +2,9 @@ package dev.coracle.store.internal.member;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.store.Op;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
-import dev.coracle.store.internal.model.StructureKeyNaming;
 
 /**
  * A small amount of extra heap that keeps locks working while the store is full and other writes are refused. Its usage
@@ -12,8 +12,8 @@ import dev.coracle.store.internal.model.StructureKeyNaming;
  * even if an older version let the store grow far beyond that limit. Thread-safe.
  */
 final class ReservedHeapForLocks {
-    private static final ByteString PROCESSES = ByteString.copyFromUtf8(StructureKeyNaming.PROCESSES);
-    private static final ByteString SHEDLOCK = ByteString.copyFromUtf8(StructureKeyNaming.SHEDLOCK);
+    private static final ByteString PROCESSES = ByteString.copyFromUtf8(LockAndMapKeyNaming.PROCESSES);
+    private static final ByteString SHEDLOCK = ByteString.copyFromUtf8(LockAndMapKeyNaming.SHEDLOCK);
 
     private volatile boolean overLimit;
 
@@ -68,7 +68,7 @@ final class ReservedHeapForLocks {
             boolean expires = put.lease() != 0 || put.ttlMillis() != 0;
             return (put.keepValue() && put.keepLease())
                     || (expires && (put.key().startsWith(PROCESSES) || put.key().startsWith(SHEDLOCK)))
-                    || (put.lease() != 0 && StructureKeyNaming.isQueueKey(put.key(), put.lease()));
+                    || (put.lease() != 0 && LockAndMapKeyNaming.isQueueKey(put.key(), put.lease()));
         }
         return !(op instanceof Op.Add);
     }

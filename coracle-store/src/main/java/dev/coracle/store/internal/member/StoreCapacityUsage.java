@@ -4,7 +4,7 @@ import dev.coracle.Usage;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.StoreStatus;
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.model.StoreState;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ record StoreCapacityUsage(StoreState state, @Nullable HeapBudget tightest, boole
         List<String> warnings = new ArrayList<>();
         long limit = state.limits().liveBytes();
         if (isAtLimit() || state.liveBytes() >= NEARLY * limit) {
-            warnings.add((isAtLimit() ? StoreRefusalPhrase.FULL.words() : NEARLY_FULL) + "it has "
+            warnings.add((isAtLimit() ? StoreErrorMessagePrefix.FULL.words() : NEARLY_FULL) + "it has "
                     + HeapBudget.sizeOf(state.liveBytes()) + ", and its limit is " + HeapBudget.sizeOf(limit)
                     + "; delete keys, or raise the limit");
         }
@@ -63,7 +63,7 @@ record StoreCapacityUsage(StoreState state, @Nullable HeapBudget tightest, boole
             return warnings;
         }
         if (tightest.usedBytes(state) >= NEARLY * tightest.limitBytes()) {
-            warnings.add((isHeapFull() ? StoreRefusalPhrase.FULL.words() : NEARLY_FULL) + ofHeap(tightest, state));
+            warnings.add((isHeapFull() ? StoreErrorMessagePrefix.FULL.words() : NEARLY_FULL) + ofHeap(tightest, state));
         } else if (limit != StoreLimits.DEFAULTS.liveBytes() && limit > tightest.limitBytes()) {
             // Warn only if a size limit other than the default is too large for the heap. If the default limit is too
             // large, that is only logged, because a small store on a small heap is fine.

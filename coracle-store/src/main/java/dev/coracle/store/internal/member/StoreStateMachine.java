@@ -10,7 +10,7 @@ import dev.coracle.WarningSource;
 import dev.coracle.node.Clock;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreCommandApplier;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -133,7 +133,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
             throw refusal(partial);
         }
         if (request instanceof Request.Begin begin ? clusterId == 0 || begin.clusterId() != clusterId : !isReady()) {
-            throw StoreRefusalPhrase.STARTING.exception();
+            throw StoreErrorMessagePrefix.STARTING.exception();
         }
         gate.admit(request, state);
     }
@@ -201,7 +201,7 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
         }
         StoreQueryHandler answers = questions;
         if (answers == null || !isReady()) {
-            return CompletableFuture.failedFuture(StoreRefusalPhrase.STARTING.exception());
+            return CompletableFuture.failedFuture(StoreErrorMessagePrefix.STARTING.exception());
         }
         return answers.answer(state, request, timeLeft);
     }

@@ -22,8 +22,8 @@ public final class CounterValueParser {
         } catch (NumberFormatException e) {
             throw new StoreException(
                     StoreException.Kind.NOT_A_NUMBER,
-                    "key: " + StructureKeyNaming.quote(entry.key()) + " has the value "
-                            + StructureKeyNaming.quote(entry.value()) + ", which must be a decimal long");
+                    "key: " + LockAndMapKeyNaming.quote(entry.key()) + " has the value "
+                            + LockAndMapKeyNaming.quote(entry.value()) + ", which must be a decimal long");
         }
     }
 }

@@ -209,7 +209,7 @@ public final class StoreRequestValidator {
         if (first != null && span.contains(first)) {
             throw new StoreException(
                     Kind.DUPLICATE_KEY,
-                    "key: " + StructureKeyNaming.quote(first)
+                    "key: " + LockAndMapKeyNaming.quote(first)
                             + " is put, and also put or deleted by another operation of the transaction");
         }
     }

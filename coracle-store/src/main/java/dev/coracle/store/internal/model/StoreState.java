@@ -63,7 +63,7 @@ public record StoreState(
                 byId.put(lease.id(), lease.withKeys(lease.keys().plus(entry.key())));
             } else if (entry.lease() != 0) {
                 throw new IllegalArgumentException(
-                        "key " + StructureKeyNaming.quote(entry.key()) + " has an unknown lease");
+                        "key " + LockAndMapKeyNaming.quote(entry.key()) + " has an unknown lease");
             }
         }
         return new StoreState(

@@ -128,7 +128,7 @@ final class StoreStateBuilder {
         if (old == null && (put.keepValue() || put.keepLease())) {
             throw new StoreException(
                     StoreException.Kind.KEY_NOT_FOUND,
-                    "key: " + StructureKeyNaming.quote(put.key())
+                    "key: " + LockAndMapKeyNaming.quote(put.key())
                             + " does not exist, so its value or lease cannot be kept");
         }
         long lease = put.ttlMillis() == 0
@@ -150,7 +150,7 @@ final class StoreStateBuilder {
         } catch (ArithmeticException e) {
             throw new StoreException(
                     StoreException.Kind.NOT_A_NUMBER,
-                    "delta: " + add.delta() + " would take " + StructureKeyNaming.quote(add.key())
+                    "delta: " + add.delta() + " would take " + LockAndMapKeyNaming.quote(add.key())
                             + " beyond the range of a long");
         }
         set(add.key(), ByteString.copyFromUtf8(Long.toString(sum)), old == null ? 0 : old.lease(), old);

@@ -33,7 +33,7 @@ import java.util.TreeMap;
  * oldest revision, whether it is compacted, its keys, its events, the events of each later revision
  * </pre>
  *
- * <p>The framework's {@code RestoredStoreRevisionLimiter} has its own parser for this format, up to the oldest revision, since the
+ * <p>The framework's {@code PostRestoreRevisionEntryBuilder} has its own parser for this format, up to the oldest revision, since the
  * tools run without the store's classes. Change both together; {@code SmallRevisionsTest} checks that they agree.
  */
 public final class StoreSnapshotFormat {

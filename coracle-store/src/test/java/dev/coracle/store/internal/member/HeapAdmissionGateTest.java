@@ -12,7 +12,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Shape;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreLimits;
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
@@ -89,7 +89,7 @@ class HeapAdmissionGateTest {
             gate.admit(request, machine.state());
             return false;
         } catch (CommandRefusedException refusal) {
-            assertThat(refusal).hasMessage(StoreRefusalPhrase.STARTING.words());
+            assertThat(refusal).hasMessage(StoreErrorMessagePrefix.STARTING.words());
             return true;
         }
     }
@@ -107,7 +107,7 @@ class HeapAdmissionGateTest {
                 write(Op.put(queueKey(1).key(), ByteString.copyFrom(new byte[10_000]))
                         .withLease(LEASE)))) {
             assertThatThrownBy(() -> run(growth))
-                    .hasMessageStartingWith(StoreRefusalPhrase.FULL.words())
+                    .hasMessageStartingWith(StoreErrorMessagePrefix.FULL.words())
                     .hasMessageContainingAll("node 2", "8388608 bytes", "-Xmx");
         }
         run(new Request.Renew(LEASE));
@@ -131,7 +131,7 @@ class HeapAdmissionGateTest {
             apply(write(put(i, 10_000)));
         }
         run(new Request.Compact(machine.state().revision()));
-        assertThatThrownBy(() -> run(write(put(-1, 0)))).hasMessageStartingWith(StoreRefusalPhrase.FULL.words());
+        assertThatThrownBy(() -> run(write(put(-1, 0)))).hasMessageStartingWith(StoreErrorMessagePrefix.FULL.words());
         // A write that an earlier leader has admitted takes none of the room.
         apply(write(put(-2, 100_000)));
         run(new Request.Compact(machine.state().revision()));
@@ -141,11 +141,11 @@ class HeapAdmissionGateTest {
         run(write(Op.put("coracle:process:1", "worker").withLease(LEASE), queueKey(0)));
         run(write(Op.put("shedlock:job", "").withTtl(Duration.ofMinutes(1))));
         assertThatThrownBy(() -> IntStream.range(1, 10_000).forEach(i -> run(write(queueKey(i)))))
-                .hasMessageStartingWith(StoreRefusalPhrase.FULL.words());
+                .hasMessageStartingWith(StoreErrorMessagePrefix.FULL.words());
         assertThat(machine.state().live().atMost() - before)
                 .isBetween(SMALL.lockRoomBytes(), SMALL.lockRoomBytes() + 1000);
         assertThatThrownBy(() -> run(new Request.Grant(0, 1000)))
-                .hasMessageStartingWith(StoreRefusalPhrase.FULL.words());
+                .hasMessageStartingWith(StoreErrorMessagePrefix.FULL.words());
 
         run(write(Op.delete(Span.prefix("billing/"))));
         run(write(queueKey(1)));
@@ -188,7 +188,7 @@ class HeapAdmissionGateTest {
         starting.setBudgets(List.of(SMALL), true);
         starting.admit(new Request.Renew(LEASE), StoreState.empty());
         assertThatThrownBy(() -> starting.admit(write(put(0, 0)), StoreState.empty()))
-                .hasMessage(StoreRefusalPhrase.STARTING.words());
+                .hasMessage(StoreErrorMessagePrefix.STARTING.words());
     }
 
     @Test
@@ -215,7 +215,7 @@ class HeapAdmissionGateTest {
     void aTransactionThatWouldEndAHeapByItselfIsRefused() {
         Request huge = write(nested(3, 0));
         assertThatThrownBy(() -> run(huge))
-                .hasMessageStartingWith(StoreRefusalPhrase.FULL.words())
+                .hasMessageStartingWith(StoreErrorMessagePrefix.FULL.words())
                 .hasMessageContainingAll("node 2", "split");
         gate.setBudgets(List.of(budget(1, 1024, false)), true);
         assertThat(isHeldBack(huge)).isFalse();
@@ -278,10 +278,10 @@ class HeapAdmissionGateTest {
                 .isGreaterThan(budget(1, 96, false).limitBytes());
         var pinned = machine.snapshot();
         run(write(Op.delete(Span.all())));
-        assertThatThrownBy(this::fill).hasMessage(StoreRefusalPhrase.STARTING.words());
+        assertThatThrownBy(this::fill).hasMessage(StoreErrorMessagePrefix.STARTING.words());
         machine.feed().sweep(1_000_000_000L);
         machine.feed().sweep(2_000_000_000L);
-        assertThatThrownBy(this::fill).hasMessage(StoreRefusalPhrase.STARTING.words());
+        assertThatThrownBy(this::fill).hasMessage(StoreErrorMessagePrefix.STARTING.words());
         assertThat(machine.state().liveBytes()).isLessThan(10 << 20);
         pinned.close();
         fill();
@@ -320,7 +320,7 @@ class HeapAdmissionGateTest {
 
         run(write(put(2, 15_000)));
         run(new Request.Renew(LEASE));
-        assertThat(machine.warnings()).singleElement().asString().startsWith(StoreRefusalPhrase.FULL.words());
+        assertThat(machine.warnings()).singleElement().asString().startsWith(StoreErrorMessagePrefix.FULL.words());
         assertThat(machine.capacity().growthRefused()).isTrue();
 
         apply(new Request.SetLimits(new StoreLimits(1L << 30, 100_000)));

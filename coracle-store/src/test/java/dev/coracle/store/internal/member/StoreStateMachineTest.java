@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.client.StoreRefusalPhrase;
+import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.model.Applying;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
@@ -130,7 +130,8 @@ class StoreStateMachineTest extends DrivenMachine {
     void nothingIsAnsweredWhileTheStateBelongsToAnotherCluster() {
         apply(new Request.Begin(CLUSTER + 1));
 
-        assertThatThrownBy(ask(new Request.Status())::join).hasRootCauseMessage(StoreRefusalPhrase.STARTING.words());
+        assertThatThrownBy(ask(new Request.Status())::join)
+                .hasRootCauseMessage(StoreErrorMessagePrefix.STARTING.words());
     }
 
     @Test

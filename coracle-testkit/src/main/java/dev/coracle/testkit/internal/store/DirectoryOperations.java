@@ -9,7 +9,7 @@ import dev.coracle.store.LockState;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Keyspace;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.testkit.Invariant;
 import java.time.Duration;
 import java.util.List;
@@ -78,7 +78,7 @@ final class DirectoryOperations {
     }
 
     private static List<Long> queueOf(Keyspace keys, String lock) {
-        return keys.ascending(Span.prefix(StructureKeyNaming.escape(lock) + "/")).stream()
+        return keys.ascending(Span.prefix(LockAndMapKeyNaming.escape(lock) + "/")).stream()
                 .map(KeyValue::createRevision)
                 .sorted()
                 .toList();

@@ -1,6 +1,6 @@
 package dev.coracle.testkit.internal.store;
 
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.testkit.Invariant;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +45,7 @@ final class SharedHolds {
     }
 
     private static boolean writes(Holds.AcquiredHold held) {
-        return held.key().toStringUtf8().contains("/" + StructureKeyNaming.WRITE);
+        return held.key().toStringUtf8().contains("/" + LockAndMapKeyNaming.WRITE);
     }
 
     void onPermit(Holds.AcquiredHold held) {

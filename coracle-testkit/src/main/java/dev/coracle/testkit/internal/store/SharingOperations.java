@@ -10,7 +10,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.model.Keyspace;
-import dev.coracle.store.internal.model.StructureKeyNaming;
+import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.testkit.Invariant;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,12 +33,12 @@ final class SharingOperations {
     private static final String LOCK = "futures";
     private static final String READ_WRITE_LOCK = "library";
     private static final String SEMAPHORE = "pool";
-    private static final Span SEMAPHORE_SPAN = Span.prefix(StructureKeyNaming.SEMAPHORES + SEMAPHORE + "/");
+    private static final Span SEMAPHORE_SPAN = Span.prefix(LockAndMapKeyNaming.SEMAPHORES + SEMAPHORE + "/");
 
     /** The key ranges of all locks and semaphores that these operations use. */
     static final List<Span> SPANS = List.of(
             Span.prefix(LOCK + "/"),
-            Span.prefix(StructureKeyNaming.READ_WRITE_LOCKS + READ_WRITE_LOCK),
+            Span.prefix(LockAndMapKeyNaming.READ_WRITE_LOCKS + READ_WRITE_LOCK),
             SEMAPHORE_SPAN);
 
     private static final Duration WORK = Duration.ofMillis(20);
@@ -111,7 +111,7 @@ final class SharingOperations {
         int from = user.journal.newest();
         try {
             int available = user.request("FencedSemaphore.availablePermits/0", semaphore::availablePermits);
-            Span holders = keysWith(permits, StructureKeyNaming.HELD);
+            Span holders = keysWith(permits, LockAndMapKeyNaming.HELD);
             if (user.journal
                     .where(from, keys -> keys.ascending(holders).size() == permits - available)
                     .findAny()
@@ -154,7 +154,7 @@ final class SharingOperations {
     }
 
     private static Span keysWith(int permits, String part) {
-        return Span.prefix(StructureKeyNaming.SEMAPHORES + SEMAPHORE + "/" + permits + "/" + part);
+        return Span.prefix(LockAndMapKeyNaming.SEMAPHORES + SEMAPHORE + "/" + permits + "/" + part);
     }
 
     // ---- futures

@@ -1,0 +1,55 @@
+package dev.coracle.entities.internal.client;
+
+import dev.coracle.HostClient;
+import dev.coracle.effects.DecidingStateMachine.Mode;
+import dev.coracle.entities.internal.format.ExportImportRequest;
+import dev.coracle.entities.internal.format.ExportImportRequest.Status;
+import dev.coracle.entities.internal.format.ExportImportRequest.Step;
+import dev.coracle.entities.internal.format.ShardFence;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/** Sends {@link ExportImportRequest}s to the shards of one entity type. */
+public record ExportImportRequestSender(String type, EntityShardRouter router) {
+    /** Looks up the shards of a type, and throws the same exceptions as {@link HostClient#shards}. */
+    public static ExportImportRequestSender of(HostClient client, String type) {
+        return new ExportImportRequestSender(
+                type, EntityShardRouter.to(client.shards(type, ShardGroupTypeFactory.ofClient(type))));
+    }
+
+    String nameOf(int shard) {
+        return type + "/" + shard;
+    }
+
+    <T> RetriedRequest<T> send(int shard, ShardRequest request, Function<byte[], T> decoder) {
+        return new RetriedRequest<>(
+                nameOf(shard),
+                () -> router.request(
+                        shard, request, Mode.ADMINISTRATION, null, answer -> decoder.apply(answer.orThrow())));
+    }
+
+    RetriedRequest<Step> step(int shard, ExportImportRequest request) {
+        return send(shard, request, Step.CODEC::decode);
+    }
+
+    List<Status> statuses() throws IOException {
+        return RetriedRequest.awaitAll(
+                router.shards(), shard -> send(shard, new ExportImportRequest.ReadStatus(), Status.CODEC::decode));
+    }
+
+    /** Changes the fences one after another, beginning with shard 0. Fails if a fence differs from the given status. */
+    void changeFences(List<Status> expected, UnaryOperator<ShardFence> change) throws IOException {
+        for (int shard = 0; shard < expected.size(); shard++) {
+            ShardFence before = expected.get(shard).fence();
+            ShardFence after = change.apply(before);
+            if (!after.equals(before)) {
+                send(shard, new ExportImportRequest.SetFence(before, after), empty -> empty)
+                        .await();
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package dev.coracle.entities.internal.schema;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
+import dev.coracle.entities.Entities;
+import dev.coracle.entities.internal.conversion.ValueSchema;
+import dev.coracle.entities.internal.format.SchemaHistory;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a host's data directory remembers about an entity type: the versions that have run, and the schemas of the last
+ * one. The directory records a version only after a shard has accepted it, so a restart cannot turn an undeclared change
+ * into a rollback.
+ */
+record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
+    private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
+    private static final Codec<Content> CODEC = Codec.records(Content.class);
+
+    /**
+     * The content of the file {@code schemas-TYPE}.
+     *
+     * @param versions the IDs of the versions that the directory or its shards have run, oldest first
+     */
+    private record Content(List<Long> versions, SchemaHistory last, List<byte[]> schemas) {}
+
+    /** Returns the schemas of the last version that ran here. The result is empty if that version is unknown. */
+    RecordedSchemas lastVersion() {
+        Content content = read();
+        if (content == null) {
+            return legacySchemas();
+        }
+        Map<Long, ValueSchema> schemas = new HashMap<>();
+        content.schemas.stream().map(ValueSchema::decode).forEach(schema -> schemas.put(schema.id, schema));
+        return new RecordedSchemas(own, content.last, schemas);
+    }
+
+    /** Returns the schemas with which an earlier release wrote values. The result is empty if they are unknown. */
+    RecordedSchemas legacySchemas() {
+        return legacy().toHistory(own);
+    }
+
+    /** Returns true if the host has had no replica of the type since its last start, and may have missed versions. */
+    boolean hasNoReplicas() {
+        byte[] bytes = store.read();
+        return bytes != null && bytes.length == 0;
+    }
+
+    boolean hasRunOwnVersion() {
+        return versions().contains(own.id) || legacy().describes(own);
+    }
+
+    /**
+     * Returns true if the running version has run here before, and the given versions of a shard include one that is not
+     * known to be older. A shard that has only older versions, such as a restored one, must be checked in full.
+     */
+    boolean isRollbackFrom(List<Long> shardVersions) {
+        List<Long> versions = versions();
+        int position = versions.indexOf(own.id);
+        return legacy().describes(own)
+                || (position >= 0 && !versions.subList(0, position).containsAll(shardVersions));
+    }
+
+    /** Records that the running version has been accepted by a shard with the given history. */
+    void record(SchemaHistory shard) {
+        synchronized (store) {
+            Content before = read();
+            Set<Long> versions = new LinkedHashSet<>(versions());
+            versions.addAll(shard.versions());
+            versions.add(own.id);
+            // Stay tagged if another shard has already switched to tags.
+            RecordedSchemas last = RecordedSchemas.empty(own)
+                    .withOwnVersion(shard.isTagged() || (before != null && before.last.isTagged()));
+            List<byte[]> schemas = last.history.entries().stream()
+                    .map(entry -> last.schemaOf(entry).bytes)
+                    .toList();
+            byte[] bytes = CODEC.encode(new Content(List.copyOf(versions), last.history, schemas));
+            if (!Arrays.equals(bytes, store.read())) {
+                store.write(bytes);
+            }
+        }
+        store.setUnreadyReason("");
+    }
+
+    private List<Long> versions() {
+        Content content = read();
+        return content == null ? List.of() : content.versions;
+    }
+
+    private @Nullable Content read() {
+        byte[] bytes = store.read();
+        try {
+            return bytes == null || bytes.length == 0 ? null : CODEC.decode(bytes);
+        } catch (IllegalArgumentException e) {
+            warnUnreadable("schemas", e);
+            return null;
+        }
+    }
+
+    private LegacySchemaFile legacy() {
+        byte[] bytes = store.legacyShape();
+        try {
+            return bytes == null ? new LegacySchemaFile(List.of()) : LegacySchemaFile.parse(bytes);
+        } catch (IllegalArgumentException e) {
+            warnUnreadable("shape", e);
+            return new LegacySchemaFile(List.of());
+        }
+    }
+
+    void warnUnreadable(String file, RuntimeException cause) {
+        String text = "the " + file + " file of \"" + own.typeName + "\" in the data directory is unreadable, and is"
+                + " ignored: " + cause.getMessage();
+        if (own.isNew(text)) {
+            LOG.warn(text);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package dev.coracle.entities.internal.services;
+
+import dev.coracle.entities.EntityHost;
+import dev.coracle.entities.Task;
+import dev.coracle.entities.TaskHandler;
+import dev.coracle.entities.internal.schema.TaskDefinition;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** The services and task handlers that are registered on one host. Thread-safe. */
+public final class ServiceAndTaskHandlerRegistry {
+    private final Map<Class<?>, Object> services = new ConcurrentHashMap<>();
+    private final Map<Task<?, ?>, TaskHandler<?, ?>> handlers = new ConcurrentHashMap<>();
+    private final Map<Task<?, ?>, TaskConcurrencyLimit> limits = new ConcurrentHashMap<>();
+    private volatile EntityHost.@Nullable Container container;
+
+    public <T> void add(Class<T> type, T service) {
+        services.put(type, type.cast(Objects.requireNonNull(service, "service")));
+    }
+
+    public <S, I> void add(Task<S, I> task, TaskHandler<S, I> handler) {
+        handlers.put(Objects.requireNonNull(task, "task"), Objects.requireNonNull(handler, "handler"));
+    }
+
+    public void setContainer(EntityHost.Container value) {
+        container = Objects.requireNonNull(value, "container");
+    }
+
+    /** Returns false while a command that asks for the given service must wait. */
+    public boolean isReady(Class<?> type) {
+        EntityHost.Container current = container;
+        return current == null || services.containsKey(type) || current.isReady(type);
+    }
+
+    public <T> @Nullable T service(Class<T> type) {
+        Object registered = services.get(type);
+        EntityHost.Container current = container;
+        return registered != null ? type.cast(registered) : current == null ? null : current.service(type);
+    }
+
+    /** Returns the handler of a task type, or null if there is none or the container is not running. */
+    @SuppressWarnings("unchecked") // A handler is registered only for a task with the same type arguments.
+    public <S, I> @Nullable TaskHandler<S, I> handler(Task<S, I> task) {
+        TaskHandler<S, I> registered = (TaskHandler<S, I>) handlers.get(task);
+        EntityHost.Container current = container;
+        return registered != null || current == null || !current.isRunning() ? registered : current.handler(task);
+    }
+
+    /** Returns false while the container is starting or stopping, so that a missing handler is no cause for a warning. */
+    public boolean isRunning() {
+        EntityHost.Container current = container;
+        return current == null || current.isRunning();
+    }
+
+    public TaskConcurrencyLimit limitOf(TaskDefinition<?, ?> task) {
+        return limits.computeIfAbsent(task, absent -> new TaskConcurrencyLimit(task.concurrency()));
+    }
+}

@@ -1,0 +1,43 @@
+package dev.coracle.entities.internal.services;
+
+import dev.coracle.effects.DecidingStateMachine;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * The environment of a shard that runs without a host.
+ *
+ * @param blockingExecutor receives the attempts at tasks, and must run them outside of {@code decide}
+ */
+public record UnitTestShardEnvironment(
+        ServiceAndTaskHandlerRegistry services, Supplier<Instant> clock, Executor blockingExecutor, Instant start)
+        implements DecidingStateMachine.Environment {
+    /** Returns an environment without services and handlers. */
+    public static UnitTestShardEnvironment empty() {
+        return new UnitTestShardEnvironment(
+                new ServiceAndTaskHandlerRegistry(), () -> Instant.EPOCH, attempt -> {}, Instant.EPOCH);
+    }
+
+    @Override
+    public <T> Optional<T> attachment(Class<T> type) {
+        return Optional.of(type.cast(services));
+    }
+
+    @Override
+    public long nanoTime() {
+        // The product may overflow, which is harmless because only differences count.
+        return Duration.between(start, clock.get()).toMillis() * 1_000_000;
+    }
+
+    @Override
+    public UUID uniqueId() {
+        return UUID.randomUUID();
+    }
+
+    @Override
+    public void wake() {}
+}

@@ -1,0 +1,31 @@
+package dev.coracle.internal.application;
+
+import dev.coracle.Usage;
+import dev.coracle.WarningSource;
+import dev.coracle.internal.base.MemberLogger;
+import java.util.List;
+
+/**
+ * Wraps a state machine's reports of warnings and resource usage. An exception from the state machine is reported as a
+ * warning or logged, and does not stop the member.
+ */
+public record ExceptionCatchingWarningSource(WarningSource source, MemberLogger log) implements WarningSource {
+    @Override
+    public List<String> warnings() {
+        try {
+            return ApplicationCodeGuard.call(machine -> List.copyOf(machine.warnings()), source);
+        } catch (ApplicationCodeGuard.FailedException e) {
+            return List.of("the warnings() of its state machine threw " + e.getMessage());
+        }
+    }
+
+    @Override
+    public List<Usage> usage() {
+        try {
+            return ApplicationCodeGuard.call(machine -> List.copyOf(machine.usage()), source);
+        } catch (ApplicationCodeGuard.FailedException e) {
+            e.log(log.named("the usage() of the state machine threw"));
+            return List.of();
+        }
+    }
+}

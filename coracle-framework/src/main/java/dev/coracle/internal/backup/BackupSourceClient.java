@@ -1,0 +1,51 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The interface through which a {@link ConsistentBackup} calls the hosts. In a simulation, waiting for the returned
+ * futures advances simulated time.
+ */
+public interface BackupSourceClient {
+    /**
+     * Reads the catalogue, which lists the cluster's groups. The result may be stale if no majority of the hosts could
+     * confirm the read; {@link #doubts} tells whether that has happened.
+     */
+    GroupCatalogueState readCatalogue() throws IOException;
+
+    /**
+     * Tells whether the list of groups for this backup may be incomplete. Returns null if the list is complete, because
+     * a majority of the hosts has confirmed every read of the catalogue so far. If the list may be incomplete, returns
+     * a consumer to which warnings about missing groups are passed.
+     */
+    default @Nullable Consumer<String> doubts() {
+        return null;
+    }
+
+    /**
+     * Returns the IDs of the hosts as of the last read of the catalogue. The host from which the backup should
+     * preferably be downloaded comes first.
+     */
+    List<Long> ids();
+
+    /**
+     * Sends one request of the backup protocol to a host. The future completes with an empty array in two cases: the
+     * host does not support this request, or the host was already unresponsive when the backup first contacted it.
+     */
+    CompletableFuture<byte[]> call(long host, ConsistentBackupRequest request);
+
+    CompletableFuture<?> pause(long nanos);
+
+    /**
+     * Returns the writer to use for backing up groups from older hosts, or null if no older host has been seen. An
+     * older host is one whose release does not support messages between groups.
+     */
+    default HostBackupHeader.@Nullable GroupWriter older() {
+        return null;
+    }
+}

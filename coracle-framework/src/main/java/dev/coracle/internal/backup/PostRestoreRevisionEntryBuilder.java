@@ -1,0 +1,219 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.StartException;
+import dev.coracle.StoreRevisions;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.state.ChunkedSnapshotSection;
+import dev.coracle.internal.state.CoracleLogFormat;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.node.SnapshotStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import dev.coracle.raft.SnapshotMetadata;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the log entry that keeps a key-value store's revision numbers small after a restore. The caller must first
+ * pass the store's snapshot and entries through this object.
+ *
+ * <p>When a store finds itself in a new cluster, its leader normally proposes a {@code Begin} command, which raises the
+ * revision to 1,000 times the entry's timestamp in milliseconds. This class writes that command in advance, with a
+ * timestamp of one hundredth of the current time, so the revision rises much less. Every version of the store applies
+ * the command in the same way.
+ *
+ * <p>The restore tools run without the store's classes. This class therefore duplicates two of the store's formats,
+ * which never change: the {@code Begin} command and the start of a snapshot.
+ */
+public final class PostRestoreRevisionEntryBuilder {
+    private static final long LIMIT = 100_000_000_000_000L;
+    private static final int TIME_DIVISOR = 100;
+
+    /** The encoded prefix of the store's {@code Begin} command. The cluster ID follows as a varint. */
+    private static final byte[] BEGIN = {0x08, 7, 0x10};
+
+    private static final byte[] SNAPSHOT_MAGIC = {'C', 'S', 'T', 'O', 1};
+    private static final int LEASE_BYTES = 4 * Long.BYTES + 1;
+
+    private boolean otherApplication;
+
+    /**
+     * The cluster ID and oldest revision that were read from the snapshot, with the cluster ID encoded as a
+     * {@code Begin} command. Null if the snapshot has no cluster ID.
+     */
+    private @Nullable Binding ofSnapshot;
+
+    private final List<Binding> ofLog = new ArrayList<>();
+
+    /**
+     * Describes how a store was assigned to a cluster.
+     *
+     * @param command the encoded {@code Begin} command, which contains the cluster's ID
+     * @param revision the lowest revision that the store has after the command, if the store previously belonged to a
+     *     different cluster
+     */
+    private record Binding(ByteBuffer command, long revision) {}
+
+    /**
+     * Creates an instance for the data of one cluster.
+     *
+     * @param kind the cluster kind that is recorded in the data
+     */
+    public PostRestoreRevisionEntryBuilder(String kind) {
+        otherApplication = !ApplicationKindCompatibility.match(kind, ApplicationKindCompatibility.STORE);
+    }
+
+    /**
+     * Returns a new limiter if the hosted group is a key-value store and the restore should keep its revision numbers
+     * small. Returns null otherwise.
+     */
+    public static @Nullable PostRestoreRevisionEntryBuilder ifWanted(
+            StoreRevisions revisions, ImmutableGroupProperties traits) {
+        return revisions == StoreRevisions.SMALL && traits.kind().equals(ApplicationKindCompatibility.STORE)
+                ? new PostRestoreRevisionEntryBuilder(ApplicationKindCompatibility.STORE)
+                : null;
+    }
+
+    /**
+     * Throws if the restore should keep a key-value store's revision numbers small, but none of the groups is such a
+     * store.
+     */
+    public static void requireStore(StoreRevisions revisions, Collection<GroupDeclaration> groups)
+            throws StartException {
+        if (revisions == StoreRevisions.SMALL
+                && groups.stream().allMatch(group -> ifWanted(revisions, group.traits()) == null)) {
+            throw notOfStore();
+        }
+    }
+
+    public void readSnapshot(SnapshotStore snapshots, SnapshotMetadata snapshot) throws IOException, StorageException {
+        if (snapshot.index() > 0) {
+            try (SnapshotStore.Source source = snapshots.open(0, snapshot.id())) {
+                DataInputStream in = new DataInputStream(new BufferedInputStream(source.data()));
+                read(SnapshotHeader.read(in), in);
+            }
+        }
+    }
+
+    /** Returns a wrapper that inspects the start of a snapshot, and then passes the whole snapshot to {@code next}. */
+    public RestoredLogSummary.Snapshots beforeSnapshot(RestoredLogSummary.Snapshots next) {
+        return (metadata, head, rest) -> {
+            InputStream buffered = new BufferedInputStream(rest);
+            buffered.mark(Integer.MAX_VALUE);
+            read(head, new DataInputStream(buffered));
+            buffered.reset();
+            // Drop the mark. Otherwise the buffer would grow to hold the whole snapshot.
+            buffered.mark(0);
+            next.write(metadata, head, buffered);
+        };
+    }
+
+    private void read(SnapshotHeader head, DataInputStream in) throws IOException {
+        if (head.effects()) {
+            ChunkedSnapshotSection.readFrom(in).transferTo(OutputStream.nullOutputStream());
+        }
+        if (!Arrays.equals(in.readNBytes(SNAPSHOT_MAGIC.length), SNAPSHOT_MAGIC)) {
+            otherApplication = true;
+            return;
+        }
+        long clusterId = in.readLong();
+        // Skip three sections of the snapshot: the size limits, the data that each member has advertised, and the
+        // leases. The store's oldest revision follows them.
+        in.skipNBytes(2 * Long.BYTES);
+        for (int i = in.readInt(); i > 0; i--) {
+            in.skipNBytes(Long.BYTES);
+            in.skipNBytes(in.readInt());
+        }
+        in.skipNBytes((long) LEASE_BYTES * in.readInt());
+        ofSnapshot = clusterId == 0 ? null : new Binding(ByteBuffer.wrap(begin(clusterId)), in.readLong());
+    }
+
+    /** Returns a wrapper that inspects each entry, and then passes it to {@code next}. */
+    public GroupBackupFormat.EntrySink beforeEntries(GroupBackupFormat.EntrySink next) {
+        return entry -> {
+            readEntry(entry);
+            next.accept(entry);
+        };
+    }
+
+    public void readEntry(Entry entry) {
+        byte[] data = entry.data();
+        byte[] prefix = EntryEnvelope.wrap(BEGIN);
+        if (entry.type() != EntryType.NORMAL || data == null || Arrays.mismatch(data, prefix) != prefix.length) {
+            return;
+        }
+        byte[] command = Arrays.copyOfRange(data, EntryEnvelope.OVERHEAD_BYTES, data.length);
+        long millis = CoracleLogFormat.INSTANCE
+                .entryInfo(entry.index(), entry.context())
+                .time()
+                .map(Instant::toEpochMilli)
+                .orElse(0L);
+        ofLog.add(new Binding(ByteBuffer.wrap(command), millis * 1000));
+    }
+
+    /**
+     * Returns a log entry that follows {@code last} and contains the store's {@code Begin} command, which assigns the
+     * store to the new cluster.
+     *
+     * @throws StartException if the inspected snapshot and entries do not belong to a key-value store, or if the
+     *     store's revision numbers are already large
+     */
+    public Entry entryAfter(EntryId last, long clusterId, long nowMillis) throws StartException {
+        if (otherApplication || (ofSnapshot == null && ofLog.isEmpty())) {
+            throw notOfStore();
+        }
+        if (hasLargeRevisions()) {
+            throw new StartException(
+                    StartException.Kind.REFUSED,
+                    "small revisions: an earlier restore or recovery has raised this store's revisions above 10^14, and they"
+                            + " must not fall; go on without that option");
+        }
+        return new Entry(
+                last.term(),
+                last.index() + 1,
+                EntryType.NORMAL,
+                EntryEnvelope.wrap(begin(clusterId)),
+                CoracleLogFormat.INSTANCE.commandContext(nowMillis / TIME_DIVISOR));
+    }
+
+    private boolean hasLargeRevisions() {
+        Binding current = ofSnapshot;
+        boolean large = current != null && current.revision >= LIMIT;
+        for (Binding next : ofLog) {
+            large |= current != null && !current.command.equals(next.command) && next.revision >= LIMIT;
+            current = next;
+        }
+        return large;
+    }
+
+    private static StartException notOfStore() {
+        return new StartException(
+                StartException.Kind.REFUSED,
+                "small revisions: this is not the data of a store that has started; go on without that option");
+    }
+
+    private static byte[] begin(long clusterId) {
+        ByteWriter command = new ByteWriter().rest(BEGIN);
+        long rest = clusterId;
+        for (; rest >>> 7 != 0; rest >>>= 7) {
+            command.int8((int) (rest & 0x7f) | 0x80);
+        }
+        return command.int8((int) rest).toByteArray();
+    }
+}

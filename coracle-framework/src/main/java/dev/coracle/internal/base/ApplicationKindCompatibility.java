@@ -1,0 +1,75 @@
+package dev.coracle.internal.base;
+
+import dev.coracle.node.text.Phrase;
+
+/**
+ * Compares and describes cluster kinds, which say whether a cluster runs a store, an application or hosts. Works on the
+ * string form that {@code ClusterKind} has in files and messages.
+ */
+public final class ApplicationKindCompatibility {
+    /**
+     * The value for an unspecified cluster kind, which matches every other kind. Older versions and operator tools send
+     * this value.
+     */
+    public static final String NONE = "";
+
+    public static final String STORE = "store";
+    public static final String APPLICATION = "application";
+
+    /** The kind of the root group in a cluster of hosts. Every other hosted group has the kind of its group type. */
+    public static final String HOST = "host";
+
+    /** The prefix of a named application's kind, which is followed by the application's name. */
+    public static final String NAMED = APPLICATION + ":";
+
+    private static final int MAX_SHOWN_CHARS = 200;
+
+    private ApplicationKindCompatibility() {}
+
+    public static boolean match(String one, String other) {
+        return one.equals(other) || includes(one, other) || includes(other, one);
+    }
+
+    /**
+     * Returns whether members of these two cluster kinds may be in one cluster. The rules are those of {@link #match},
+     * except that the host kind is compatible only with itself, and not with the empty kind that older members report.
+     */
+    public static boolean mayShareCluster(String one, String other) {
+        return match(one, other) && one.equals(HOST) == other.equals(HOST);
+    }
+
+    private static boolean includes(String general, String specific) {
+        return general.isEmpty() || (general.equals(APPLICATION) && specific.startsWith(NAMED));
+    }
+
+    /** Returns the more specific of two matching kinds. */
+    public static String moreSpecific(String one, String other) {
+        return includes(one, other) ? other : one;
+    }
+
+    /**
+     * Describes a cluster kind for an error message, for example as "a store". The argument may be untrusted input, or
+     * a kind that only a later version knows.
+     */
+    public static String describe(String kind) {
+        if (kind.equals(STORE)) {
+            return "a store";
+        }
+        if (kind.isEmpty()) {
+            return "a single group";
+        }
+        if (kind.equals(HOST)) {
+            return Phrase.HOST_KIND.words() + " with many groups";
+        }
+        if (kind.equals(APPLICATION)) {
+            return "an application";
+        }
+        return kind.startsWith(NAMED)
+                ? "the application " + quoted(kind.substring(NAMED.length()))
+                : "the unknown kind " + quoted(kind);
+    }
+
+    private static String quoted(String text) {
+        return '"' + text.substring(0, Math.min(text.length(), MAX_SHOWN_CHARS)).replaceAll("\\p{Cc}", " ") + '"';
+    }
+}

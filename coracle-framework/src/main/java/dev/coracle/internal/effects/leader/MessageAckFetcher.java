@@ -1,0 +1,114 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.Map;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Brings this group's message acknowledgements up to date before it accepts messages from another group. It asks the
+ * other group which messages that group has received, and records the response in the log. Thread-safe.
+ *
+ * <p>Suppose that group A sends a message to group B, and the acknowledgement is lost. B then answers the message, or
+ * returns it as refused. Without this class, A would still list the message as pending. If B were then deleted, A would
+ * get the message back as undeliverable, although B has already handled it.
+ */
+public final class MessageAckFetcher {
+    private final OutboxAndTimerState state;
+    private final MessageRecipientIdRecorder addresses;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final LongSupplier readyTerm;
+
+    /**
+     * Creates the check for one group.
+     *
+     * @param readyTerm supplies the last term in which this member was the leader and had applied all entries of
+     *     earlier leaders
+     */
+    public MessageAckFetcher(
+            OutboxAndTimerState state,
+            MessageRecipientIdRecorder addresses,
+            OutboxAndTimerEntryProposer proposals,
+            LongSupplier readyTerm) {
+        this.state = state;
+        this.addresses = addresses;
+        this.proposals = proposals;
+        this.readyTerm = readyTerm;
+    }
+
+    /**
+     * Prepares this group to accept a batch of messages from another group, and then calls {@code next}. First records
+     * in the log which group the sender's name refers to. Then acknowledges, in the log, all messages that the sender
+     * has received from this group.
+     *
+     * @param next receives the deadline for appending the batch's messages to the log
+     */
+    void await(InterGroupMessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
+        Runnable check = () ->
+                addresses.bind(batch.senderName(), deadlineNanos, reply, () -> ask(batch, deadlineNanos, reply, next));
+        if (readyTerm.getAsLong() == proposals.node().term() || isFromOwnSet(batch)) {
+            check.run();
+        } else {
+            proposals.catchUp(deadlineNanos, ReplyCallbacks.onDone(reply, index -> check.run()));
+        }
+    }
+
+    /**
+     * Returns whether the sender and this group are shards of the same shard set. Such shards are always deleted
+     * together, so their acknowledgements need not be synchronized.
+     */
+    private boolean isFromOwnSet(InterGroupMessageBatch batch) {
+        return GroupNames.setOf(batch.senderName())
+                .equals(GroupNames.setOf(state.origin().group()));
+    }
+
+    private void ask(InterGroupMessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
+        OutboxAddress address = OutboxAddress.ofGroup(batch.senderName());
+        // A sender on an older host (format level 7) sends no cluster ID, and cannot be asked which messages it has
+        // received.
+        if (isFromOwnSet(batch) || batch.senderCluster() == 0 || !state.hasPending(address)) {
+            next.accept(deadlineNanos);
+            return;
+        }
+        MessageRecipientIdRecorder.Target target = addresses.targetOf(address);
+        if (target == null) {
+            reply.failed(ReplyCallbacks.refused("the recipient's host has not heard of the sender yet"));
+            return;
+        }
+        // If the query to the sender fails, report the failure as a timeout. The sender then retries its messages with
+        // a longer deadline.
+        Reply<DeliveryReceipt> answer = ReplyCallbacks.of(
+                receipt -> acknowledge(address, receipt, deadlineNanos, reply, next),
+                failure -> reply.failed(new Failure(
+                        Failure.Kind.TIMED_OUT,
+                        proposals.node().id(),
+                        "the recipient cannot reach the sender: " + failure.text())));
+        long index = batch.messages().get(batch.messages().size() - 1).id().index();
+        OutboxAndTimerQueryTask<DeliveryReceipt> question = OutboxAndTimerQueryTask.receiptFor(
+                address.name(), state.origin().identity(), index);
+        new RetryingRequest<>(target.route(), question, deadlineNanos, answer).begin();
+    }
+
+    private void acknowledge(
+            OutboxAddress address, DeliveryReceipt receipt, long deadlineNanos, Reply<?> reply, LongConsumer next) {
+        if (state.countUpTo(address, receipt.last()) == 0) {
+            next.accept(deadlineNanos);
+        } else {
+            // Give the incoming messages a new deadline once the acknowledgement is applied. With a slow state machine,
+            // the acknowledgement may use up the sender's whole deadline. That could happen on every retry, so the
+            // messages would never be appended.
+            proposals.propose(
+                    new OutboxAndTimerLogEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
+                    ReplyCallbacks.onDone(
+                            reply, applied -> next.accept(proposals.timing().requestDeadlineNanos())));
+        }
+    }
+}

@@ -1,0 +1,355 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.effects.state.OutboxAddress;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.RecipientNameBinding;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.node.Reply;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a group's replicated records of its message recipients in sync with the catalogue (the cluster's list of
+ * groups). On the leader, this class records in the log which group each recipient name refers to. If a recipient has
+ * been deleted, its pending messages are returned to the sending group as undeliverable.
+ *
+ * <p>If the sending group was restored from a backup, messages for a missing recipient are not returned automatically.
+ * The recipient may soon be restored from the same backup, and may already have applied some of the messages.
+ */
+public final class MessageRecipientIdRecorder {
+    /** The maximum number of outdated recipient records that are corrected in one pass over the recipients. */
+    private static final int MAX_CORRECTIONS = 64;
+
+    /** The route to a recipient, and the cluster IDs of the sender and the recipient. */
+    record Target(LeaderRequestRouter route, long senderCluster, long recipientCluster) {}
+
+    private final OutboxAndTimerState state;
+    private final MessageRecipientLookup recipients;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final OutboxAndTimerThread worker;
+    private final long ownCluster;
+
+    /**
+     * The number of group deletions in the catalogue when {@code sweep} last found all recipient records up to date.
+     * This field and {@link #sweeping} are used only on the worker thread.
+     */
+    private long swept = -1;
+
+    private boolean sweeping;
+
+    public MessageRecipientIdRecorder(
+            OutboxAndTimerState state,
+            MessageRecipientLookup recipients,
+            OutboxAndTimerEntryProposer proposals,
+            OutboxAndTimerThread worker,
+            long ownCluster) {
+        this.state = state;
+        this.recipients = recipients;
+        this.proposals = proposals;
+        this.worker = worker;
+        this.ownCluster = ownCluster;
+    }
+
+    /**
+     * Returns the route to the recipient at the given address. Returns null if this group's record of the recipient is
+     * outdated, in which case {@link #update} must be called first. Also returns null if this group itself has been
+     * replaced or deleted.
+     */
+    @Nullable
+    Target targetOf(OutboxAddress address) {
+        String name = address.name();
+        GroupCatalogueState catalogue = recipients.catalogue();
+        GroupMetadata first = catalogue.first(GroupNames.setOf(name));
+        GroupMetadata row = catalogue.group(name);
+        RecipientNameBinding binding =
+                Objects.requireNonNullElse(state.bindingOf(GroupNames.setOf(name)), RecipientNameBinding.NONE);
+        if (first == null
+                || row == null
+                || address.kind() != OutboxAddress.Kind.GROUP
+                || !isCurrent(state.origin().group(), ownCluster, catalogue)) {
+            return null;
+        }
+        boolean fits = binding.cluster() == recipients.clusterId()
+                ? binding.equals(bindingTo(first))
+                : !recipients.mayBeDeleted();
+        LeaderRequestRouter route = fits ? recipients.routeTo(row) : null;
+        return route == null ? null : new Target(route, ownCluster, row.clusterId());
+    }
+
+    /** Returns whether a name still refers to the group with the given cluster ID. */
+    boolean isCurrent(String group, long cluster) {
+        return isCurrent(group, cluster, recipients.catalogue());
+    }
+
+    private static boolean isCurrent(String group, long cluster, GroupCatalogueState catalogue) {
+        GroupMetadata row = catalogue.group(group);
+        return row != null && row.clusterId() == cluster;
+    }
+
+    /**
+     * Returns whether this group may accept a batch of messages. The batch must be addressed to this group's cluster
+     * ID, and the sending group must not have been replaced or deleted.
+     */
+    boolean accepts(InterGroupMessageBatch batch) {
+        return batch.senderCluster() == 0
+                || (batch.recipientCluster() == ownCluster && isCurrent(batch.senderName(), batch.senderCluster()));
+    }
+
+    /**
+     * Records in this group's log which group currently has the given name, and then runs {@code next}. The record
+     * ensures that a message returned to that name cannot reach a different group that gets the name later.
+     * Thread-safe.
+     */
+    void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
+        String name = GroupNames.setOf(group);
+        if (mayHaveMissedDeletion(name)) {
+            recipients.catchUp(ReplyCallbacks.of(
+                    current -> correct(name, deadlineNanos, reply, next),
+                    failure -> reply.failed(ReplyCallbacks.refused(failure.text()))));
+        } else {
+            correct(name, deadlineNanos, reply, next);
+        }
+    }
+
+    /**
+     * Returns whether this host's copy of the catalogue may still list a group with this name although the group has
+     * been deleted. This matters because an earlier leader may already have returned the messages for the deleted group
+     * as undeliverable. The deleted group may still be running, and could return the same messages again.
+     */
+    private boolean mayHaveMissedDeletion(String name) {
+        RecipientNameBinding binding = state.bindingOf(name);
+        GroupMetadata first = recipients.catalogue().first(name);
+        return state.mayHaveAbandoned()
+                && recipients.isCreatedAtRunTime(name, "")
+                && first != null
+                && (binding == null || binding.group() > first.id());
+    }
+
+    private void correct(String name, long deadlineNanos, Reply<?> reply, Runnable next) {
+        GroupCatalogueState catalogue = recipients.catalogue();
+        OutboxAndTimerLogEntry entry =
+                recipients.mayBeDeleted() && catalogue.has(name) ? correction(name, catalogue) : null;
+        if (entry == null) {
+            next.run();
+        } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
+            reply.failed(ReplyCallbacks.refused(
+                    "\"" + state.origin().group() + "\" still has messages for an earlier group named \"" + name
+                            + "\"; have them returned with `cluster effects --accept-gaps`"));
+        } else {
+            proposals.propose(
+                    entry,
+                    deadlineNanos,
+                    ReplyCallbacks.onDone(reply, applied -> correct(name, deadlineNanos, reply, next)));
+        }
+    }
+
+    /**
+     * Returns whether this group is waiting for a recipient to be restored. That is the case if this group was restored
+     * from a backup, and the recipient no longer exists. Thread-safe.
+     */
+    boolean awaitsRestore(String group) {
+        return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
+    }
+
+    /**
+     * Proposes a log entry that updates this group's record of a batch's recipient, because the recipient was created
+     * or deleted. Fails the reply if the record is already up to date.
+     */
+    void update(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
+        String name = GroupNames.setOf(batch.address().name());
+        GroupCatalogueState known = recipients.catalogue();
+        GroupMetadata first = known.first(name);
+        if (batch.address().kind() == OutboxAddress.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
+            reply.failed(ReplyCallbacks.refused(MessageGapTracker.RECIPIENT_GONE));
+            return;
+        } else if (batch.address().kind() == OutboxAddress.Kind.GROUP
+                || !recipients.mayBeDeleted()
+                || (first != null && !first.created() && !mayHaveMissedDeletion(name))) {
+            propose(correction(name, known), reply);
+            return;
+        }
+        // Bring this host's catalogue up to date first, because it may not show yet that the recipient was created or
+        // recreated.
+        recipients.catchUp(ReplyCallbacks.of(
+                current -> propose(
+                        !current.has(name) && isGone(name, batch, current)
+                                ? new OutboxAndTimerLogEntry.Abandon(name, RecipientNameBinding.NONE, batch.last())
+                                : correction(name, current),
+                        reply),
+                failure -> {
+                    if (mayHaveMissedDeletion(name)) {
+                        reply.failed(failure);
+                    } else {
+                        propose(correction(name, recipients.catalogue()), reply);
+                    }
+                }));
+    }
+
+    private boolean isGone(String name, OutboxAndTimerState.Batch batch, GroupCatalogueState current) {
+        return current.deletions().declared().contains(name)
+                || recipients.isCreatedAtRunTime(
+                        name, MessagePayload.typeOf(batch.items().get(0).payload()));
+    }
+
+    private void propose(@Nullable OutboxAndTimerLogEntry entry, Reply<DeliveryReceipt> reply) {
+        if (entry == null) {
+            reply.failed(ReplyCallbacks.refused("the hosts have no such group; declare, create or restore it"));
+        } else {
+            proposals.propose(entry, ReplyCallbacks.onDone(reply, applied -> reply.done(DeliveryReceipt.NONE)));
+        }
+    }
+
+    /**
+     * Returns the log entry that updates this group's record of a recipient to match the catalogue. Returns null if the
+     * record is already correct, or if the given catalogue is too stale to decide.
+     */
+    private @Nullable OutboxAndTimerLogEntry correction(String name, GroupCatalogueState catalogue) {
+        RecipientNameBinding binding = state.bindingOf(name);
+        GroupMetadata first = catalogue.first(name);
+        if (binding != null && isOfEarlierHosts(binding, first, catalogue)) {
+            return new OutboxAndTimerLogEntry.Bind(
+                    name, 0, new RecipientNameBinding(~binding.cluster(), binding.group(), binding.senderCluster()));
+        }
+        if (binding != null && hasLostRecipient(name, binding, catalogue)) {
+            return new OutboxAndTimerLogEntry.Abandon(name, binding, EffectId.NONE);
+        }
+        if (first == null) {
+            return null;
+        }
+        int shards = catalogue.shards().getOrDefault(name, 0);
+        if (recipients.mayBeDeleted()) {
+            boolean isCurrent = binding != null
+                    && binding.cluster() == recipients.clusterId()
+                    && (binding.group() > first.id() || binding.equals(bindingTo(first)));
+            return isCurrent ? null : new OutboxAndTimerLogEntry.Bind(name, shards, bindingTo(first));
+        }
+        return binding == null ? new OutboxAndTimerLogEntry.Resolve(name, shards) : null;
+    }
+
+    /**
+     * Returns whether a binding, which maps a recipient's name to a group ID, was made in an earlier cluster with the
+     * same cluster ID. Hosts that are bootstrapped again from the same member list get the same cluster ID, but assign
+     * group IDs from the beginning again. A binding from the earlier cluster is recognized by a group ID that is too
+     * high for the current catalogue.
+     */
+    private boolean isOfEarlierHosts(
+            RecipientNameBinding binding, @Nullable GroupMetadata first, GroupCatalogueState catalogue) {
+        return binding.cluster() == recipients.clusterId()
+                && binding.senderCluster() != ownCluster
+                && (first == null ? binding.group() >= catalogue.nextGroup() : binding.group() > first.id());
+    }
+
+    private RecipientNameBinding bindingTo(GroupMetadata first) {
+        return new RecipientNameBinding(recipients.clusterId(), first.id(), ownCluster);
+    }
+
+    /**
+     * Returns whether a binding, which maps a recipient's name to a group ID, may date from before this group was
+     * restored or recovered.
+     */
+    private boolean isInherited(RecipientNameBinding binding, GroupCatalogueState catalogue) {
+        return binding.equals(RecipientNameBinding.NONE)
+                ? isRestored(catalogue.group(state.origin().group()))
+                : binding.senderCluster() != ownCluster;
+    }
+
+    private static boolean isRestored(@Nullable GroupMetadata row) {
+        return row != null && row.isRestored();
+    }
+
+    /**
+     * Returns whether the group to which a recipient's name is bound has been deleted. If both this group and the
+     * recipient were restored from backups, the restored recipient counts as the original one. The two groups may come
+     * from the same backup. If they come from different backups, the recipient detects a gap in the messages.
+     */
+    private boolean hasLostRecipient(String name, RecipientNameBinding binding, GroupCatalogueState catalogue) {
+        GroupMetadata first = catalogue.first(name);
+        if (binding.equals(RecipientNameBinding.NONE)) {
+            return first == null && catalogue.deletions().declared().contains(name);
+        } else if (binding.cluster() != recipients.clusterId()) {
+            return first == null;
+        } else if (first == null) {
+            return catalogue.nextGroup() > binding.group();
+        }
+        // A single shard may be restored into a shard set that was created after the backup. The shard's binding then
+        // still refers to the old set. Do not treat that set as a deleted recipient, because messages to the shard's
+        // own set must still be delivered.
+        String own = state.origin().group();
+        boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
+        return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
+    }
+
+    private boolean awaitsRestore(String name, GroupCatalogueState catalogue) {
+        RecipientNameBinding binding = state.bindingOf(name);
+        return binding != null && isInherited(binding, catalogue) && hasLostRecipient(name, binding, catalogue);
+    }
+
+    /**
+     * Returns whether this group has caught up with the cluster's first {@code deleted} group deletions. This requires
+     * that this host's catalogue contains those deletions, and that this group has removed its records of the deleted
+     * recipients. Thread-safe.
+     */
+    public boolean hasSwept(long deleted) {
+        GroupCatalogueState catalogue = recipients.catalogue();
+        return catalogue.deleted() >= deleted
+                && state.recipients().stream().noneMatch(name -> {
+                    RecipientNameBinding binding = state.bindingOf(name);
+                    return binding != null
+                            && hasLostRecipient(name, binding, catalogue)
+                            && !awaitsRestore(name, catalogue);
+                });
+    }
+
+    /**
+     * Removes this group's records of deleted recipients, even if no messages are pending for them. If a record stayed
+     * and a new group took the same name, the first message to the new group would be returned as undeliverable.
+     */
+    void sweep(Runnable again) {
+        GroupCatalogueState catalogue = recipients.catalogue();
+        if (sweeping || swept == catalogue.deleted() || !recipients.mayBeDeleted()) {
+            return;
+        }
+        List<OutboxAndTimerLogEntry> corrections = state.recipients().stream()
+                .filter(name -> !awaitsRestore(name, catalogue) || mayForget(name))
+                .flatMap(name -> Stream.ofNullable(correction(name, catalogue)))
+                .limit(MAX_CORRECTIONS)
+                .toList();
+        if (corrections.isEmpty()) {
+            swept = catalogue.deleted();
+            return;
+        }
+        sweeping = true;
+        Runnable end = () -> {
+            sweeping = false;
+            again.run();
+        };
+        corrections.stream().skip(1).forEach(entry -> proposals.propose(entry, ReplyCallbacks.ignored()));
+        proposals.propose(
+                corrections.get(0),
+                worker.<@Nullable Object>reply(
+                        applied -> end.run(),
+                        failure -> worker.schedule(end, proposals.timing().tickNanos())));
+    }
+
+    /**
+     * Returns whether this group may remove its record of a recipient that no longer exists. The record is kept if
+     * messages are pending for the recipient. It is also kept if it was made in another cluster, because the recipient
+     * may still be restored into this cluster.
+     */
+    private boolean mayForget(String name) {
+        RecipientNameBinding binding = state.bindingOf(name);
+        return binding != null
+                && (binding.equals(RecipientNameBinding.NONE) || binding.cluster() == recipients.clusterId())
+                && !state.hasPendingMessages(name);
+    }
+}

@@ -1,0 +1,189 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.internal.version.MemberVersionProvider;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a group enables effects (outgoing events, messages and timers) by logging its {@code Begin} entry, and
+ * which requests must wait for that entry. Thread-safe.
+ */
+public final class OutboxAndTimerEnablementPolicy {
+    private final OutboxAndTimerState state;
+    private final BooleanSupplier hasHistory;
+    private final MemberVersionProvider versions;
+    private final CommandVersionGate gate;
+    private final MemberTiming timing;
+    private final RequiredVersionProposer logVersion;
+    private final int since;
+
+    /**
+     * Proposes the log entry that assigns the group its ID for exchanging messages with other groups. That entry does
+     * not allow the group's commands to produce events, messages or timers. It is needed by a group that only receives
+     * messages, and by a group that was restored under a new name.
+     */
+    private final OutboxAndTimerEnablementProposer identity;
+
+    /**
+     * Proposes the entry that allows commands to produce events, messages and timers. Null unless the state machine is
+     * an {@code ActiveStateMachine}.
+     */
+    private final @Nullable OutboxAndTimerEnablementProposer effects;
+
+    /**
+     * Whether an attempt to enable effects has failed because some member's version may not support them. Once this is
+     * true, commands no longer wait for such an attempt.
+     */
+    private volatile boolean refused;
+
+    public OutboxAndTimerEnablementPolicy(
+            OutboxAndTimerEntryApplier<?, ?> rules,
+            MemberConfiguration<?, ?, ?> settings,
+            GroupMemberIdentity member,
+            OutboxAndTimerEntryProposer proposals,
+            RetryAndDeadlineScheduler timer,
+            CommandVersionGate gate,
+            MemberVersionProvider versions,
+            RequiredVersionProposer logVersion) {
+        this.logVersion = logVersion;
+        this.state = rules.state();
+        this.hasHistory = rules::hasHistory;
+        this.versions = versions;
+        this.gate = gate;
+        this.timing = proposals.timing();
+        since = settings.effectsSince;
+        CompatibilityVersion needed = new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, since);
+        // If every version of the application has used effects (since == 0), assume that a member that is down supports
+        // them, instead of waiting for that member.
+        OutboxAndTimerEnablementProposer.VersionCheck check = since == 0
+                ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
+                : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
+        OutboxAndTimerEnablementProposer.VersionCheck raising =
+                (deadline, reply, next) -> check.pass(deadline, reply, () -> logVersion.raiseIfNew(next));
+        effects = settings.hasEffects()
+                ? new OutboxAndTimerEnablementProposer(state, proposals, timer, raising, member, settings.group, true)
+                : null;
+        identity = new OutboxAndTimerEnablementProposer(
+                state,
+                proposals,
+                timer,
+                (deadline, reply, next) -> gate.pass(CompatibilityVersion.EFFECTS, deadline, reply, next),
+                member,
+                settings.group,
+                false);
+    }
+
+    /**
+     * Returns whether the group uses or may use effects (events, messages and timers). If not, its leader never has any
+     * effects to process.
+     */
+    boolean isRelevant() {
+        return effects != null || state.isUsed();
+    }
+
+    boolean hasIdentity() {
+        return identity.isApplied();
+    }
+
+    /**
+     * Runs {@code next} once the log entries that must precede a command have been applied. These entries enable
+     * effects if necessary, and record the version that the command needs.
+     */
+    void beforeCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(needed, deadlineNanos, reply, next));
+    }
+
+    /**
+     * Runs {@code next} once the group's log records the version that a command needs. Used for groups that have
+     * neither effects (events, messages and timers) nor idempotency keys.
+     */
+    void beforePlainCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        logVersion.await(needed, deadlineNanos, reply, next);
+    }
+
+    /**
+     * Runs {@code next} once an operator's command may be appended to the log. If the group was restored under a new
+     * name, the entries that suspend its effects are appended first. In the opposite order, they would undo an
+     * operator's command to resume the effects.
+     */
+    void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
+        identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
+    }
+
+    private void beforeEffects(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        if (effects == null && state.origin().hasBegun()) {
+            identity.await(deadlineNanos, reply, next);
+        } else if (effects == null) {
+            next.run();
+        } else if (state.origin().active()
+                || needed.application() >= since
+                || versions.required().application() >= since) {
+            effects.await(deadlineNanos, reply, next);
+        } else if (!refused && !hasHistory.getAsBoolean()) {
+            // Try to enable effects first, so that a new cluster of an already upgraded application does not drop the
+            // effects of its first commands.
+            effects.await(
+                    deadlineNanos, ReplyCallbacks.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)), next);
+        } else {
+            next.run();
+        }
+    }
+
+    private void goOnIfRefused(Failure failure, Reply<?> reply, Runnable next) {
+        if (failure.kind() == Failure.Kind.REFUSED_TRANSFER) {
+            refused = true;
+            next.run();
+        } else {
+            reply.failed(failure);
+        }
+    }
+
+    /**
+     * Runs {@code next} once messages from other groups may be appended to the log. This requires that all members
+     * support the version {@code needed}, and that the group's ID for exchanging messages is in the log.
+     */
+    void beforeMessages(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
+        gate.pass(
+                needed,
+                deadlineNanos,
+                reply,
+                () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
+    }
+
+    /** Returns whether the group needs no further call of {@link #advance} to enable its effects. */
+    boolean isComplete() {
+        boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
+        return begun && (!state.origin().hasBegun() || versions.required().covers(CompatibilityVersion.EFFECTS));
+    }
+
+    /**
+     * Tries once to perform the next step of enabling the group's effects (outgoing events, messages and timers).
+     * Called in the background. In a cluster of hosts, the last step raises the cluster's required version, so that
+     * hosts that do not support effects cannot join.
+     */
+    void advance(Reply<VoidResult> reply) {
+        long deadlineNanos = timing.requestDeadlineNanos();
+        Runnable done = () -> reply.done(VoidResult.DONE);
+        if (state.origin().hasBegun() && !identity.isApplied()) {
+            identity.await(deadlineNanos, reply, done);
+        } else if (effects == null || effects.isApplied()) {
+            gate.pass(CompatibilityVersion.EFFECTS, deadlineNanos, reply, done);
+        } else if (versions.lowestApplicationVersion() >= since) {
+            effects.await(deadlineNanos, reply, done);
+        } else {
+            reply.failed(ReplyCallbacks.refused("not all members have version " + since));
+        }
+    }
+}

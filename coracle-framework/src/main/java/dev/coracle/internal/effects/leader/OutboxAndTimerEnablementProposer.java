@@ -1,0 +1,98 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.effects.state.EventSourceIdentity;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.node.Reply;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes the log entries that enable a group's effects (events, messages and timers), and delays requests until those
+ * entries are applied. A group that was restored from a backup may need such entries again. Thread-safe.
+ */
+final class OutboxAndTimerEnablementProposer {
+    /** Checks that all members run a version that can apply the log entry that enables effects. */
+    interface VersionCheck {
+        void pass(long deadlineNanos, Reply<?> reply, Runnable next);
+    }
+
+    private final OutboxAndTimerState state;
+    private final OutboxAndTimerEntryProposer proposals;
+    private final RequestsAwaitingLogEntryQueue begun;
+    private final VersionCheck versions;
+    private final Supplier<OutboxAndTimerLogEntry.Begin> entries;
+    private final String group;
+    private final long clusterId;
+    private final boolean active;
+
+    /**
+     * Creates the proposer of a group's {@code Begin} entry.
+     *
+     * @param active whether the group's commands can produce events, messages and timers. If false, the entry only
+     *     gives the group an ID, so that it can receive messages.
+     */
+    OutboxAndTimerEnablementProposer(
+            OutboxAndTimerState state,
+            OutboxAndTimerEntryProposer proposals,
+            RetryAndDeadlineScheduler timer,
+            VersionCheck versions,
+            GroupMemberIdentity identity,
+            String group,
+            boolean active) {
+        this.state = state;
+        this.proposals = proposals;
+        begun = new RequestsAwaitingLogEntryQueue(
+                proposals, timer, "begun the group's effects", this::isApplied, this::logNext);
+        this.versions = versions;
+        this.group = group;
+        clusterId = identity.clusterId();
+        this.active = active;
+        // Derive the group's ID from both the cluster ID and the data directory's random ID (incarnation). The cluster
+        // ID alone is not unique: a cluster that is wiped and started with the same settings may get it again.
+        entries = () -> new OutboxAndTimerLogEntry.Begin(
+                new SplittableRandom(identity.clusterId() ^ identity.incarnation()).nextLong() | 1,
+                group,
+                active,
+                identity.clusterId());
+    }
+
+    boolean isApplied() {
+        EventSourceIdentity origin = state.origin();
+        return origin.hasBegunAs(group) && (origin.active() || !active) && !inheritsClosure();
+    }
+
+    /** Returns whether the group was restored from a backup that was taken while the group was being deleted. */
+    private boolean inheritsClosure() {
+        long closed = state.closure().cluster();
+        return closed != 0 && closed != clusterId;
+    }
+
+    /**
+     * Runs {@code next} once the entry that enables effects has been applied. If that fails or times out, fails
+     * {@code reply} with an error that tells the caller that its request had no effect.
+     */
+    void await(long deadlineNanos, Reply<?> reply, Runnable next) {
+        begun.await(deadlineNanos, reply, next);
+    }
+
+    private void logNext(long deadlineNanos, Reply<@Nullable Object> reply) {
+        versions.pass(deadlineNanos, reply, () -> proposals.propose(nextEntry(), deadlineNanos, reply));
+    }
+
+    /**
+     * Returns the next entry to propose. For a group that was restored under a new name, the entry that suspends its
+     * effects comes before the entry that assigns its new ID. This order is required because the group can be
+     * recognized as a restored copy only while it still has the old ID.
+     */
+    private OutboxAndTimerLogEntry nextEntry() {
+        EventSourceIdentity origin = state.origin();
+        if (!origin.isHeldCopy() && origin.isUnreleasedCopy(group, clusterId)) {
+            return new OutboxAndTimerLogEntry.Release(EventSourceIdentity.HELD_COPY);
+        }
+        return inheritsClosure() ? OutboxAndTimerLogEntry.CloseGroup.OPEN : entries.get();
+    }
+}

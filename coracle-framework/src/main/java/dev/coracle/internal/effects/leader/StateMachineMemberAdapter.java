@@ -1,0 +1,62 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.RequestObserver;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.internal.settings.MemberConfiguration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** Gives a {@link DecidingStateMachine} access to its member. Thread-safe. */
+final class StateMachineMemberAdapter implements DecidingStateMachine.Environment {
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final LongSupplier clock;
+    private final Executor executor;
+    private final Runnable wake;
+    private final AtomicLong issuedIds = new AtomicLong();
+
+    StateMachineMemberAdapter(
+            MemberConfiguration<?, ?, ?> settings, LongSupplier clock, Executor executor, Runnable wake) {
+        this.settings = settings;
+        this.clock = clock;
+        this.executor = executor;
+        this.wake = wake;
+    }
+
+    @Override
+    public <T> Optional<T> attachment(Class<T> type) {
+        return Optional.ofNullable(type.cast(settings.attachments.get(type)));
+    }
+
+    @Override
+    public long nanoTime() {
+        return clock.getAsLong();
+    }
+
+    /** Counts up from a random ID that is new for each start of the replica, and sets the bits of a version 4 UUID. */
+    @Override
+    public UUID uniqueId() {
+        UUID first = settings.firstUniqueId;
+        long low = first.getLeastSignificantBits() + issuedIds.getAndIncrement();
+        return new UUID((first.getMostSignificantBits() & ~0xF000L) | 0x4000L, (low & -1L >>> 2) | Long.MIN_VALUE);
+    }
+
+    @Override
+    public Executor blockingExecutor() {
+        return executor;
+    }
+
+    @Override
+    public void wake() {
+        wake.run();
+    }
+
+    @Override
+    public RequestObserver.@Nullable Trace traceTask(String type, int attempt) {
+        RequestObserver observer = settings.requestObserver;
+        return observer == null ? null : observer.onTaskAttempt(settings.group, type, attempt);
+    }
+}

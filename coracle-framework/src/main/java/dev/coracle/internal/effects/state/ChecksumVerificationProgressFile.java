@@ -1,0 +1,37 @@
+package dev.coracle.internal.effects.state;
+
+/**
+ * Stores the range of log entries for which a member's effects (events, messages and timers) have been verified against
+ * the checksums in the log. The range survives a restart, although the most recent updates may be lost. Used only by
+ * the applier thread.
+ */
+public interface ChecksumVerificationProgressFile {
+    /** An implementation that discards all writes, and always returns the empty range. */
+    ChecksumVerificationProgressFile NONE = new ChecksumVerificationProgressFile() {};
+
+    /**
+     * The range of log entries for which a member's effects matched their checksums (digests) in the log.
+     *
+     * @param after the log index just before the range. It is 0 unless the member has accepted a digest that did not
+     *     match. In that case it is the last index that this digest covers
+     * @param last the last log index in the range
+     */
+    record Range(long after, long last) {
+        public static final Range EMPTY = new Range(0, 0);
+
+        public boolean covers(OutboxAndTimerLogEntry.Digest entry) {
+            return after <= entry.after() && entry.last() <= last;
+        }
+    }
+
+    default Range read() {
+        return Range.EMPTY;
+    }
+
+    default void write(Range agreed) {}
+
+    /** Returns a description of where the range is stored, for error messages that tell an operator what to delete. */
+    default String location() {
+        return "its data";
+    }
+}

@@ -1,0 +1,286 @@
+package dev.coracle.internal.hosts.root;
+
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.GroupCatalogue;
+import dev.coracle.internal.catalogue.GroupCatalogueCommand;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.command.CommandSender;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.hosts.members.HostedMembershipPolicy;
+import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
+import dev.coracle.internal.hosts.members.ReplicaChangeReporter;
+import dev.coracle.internal.hosts.planner.HostPlacementInfo;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.MemberThreadsAndListeners;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.MembershipChangePolicy;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.Membership;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates the components that make one host's replicas match the catalogue, which is the cluster's replicated list of
+ * groups. Notifies those components whenever the catalogue changes. Thread-safe.
+ */
+public final class ReplicaPlacementCoordinator {
+    private final GroupCatalogue catalogue;
+    private final RaftNodeHolder root;
+    private final MemberThreadsAndListeners resources;
+    private final ReplicaChangeReporter reports;
+    private final ReplicaMoveCoordinator mover;
+    private final MoveRequestHandler requests;
+    private final HostPlacementInfoCollector survey;
+    private final GroupCatalogueUpdater editor;
+    private final Supplier<Membership> hosts;
+    private final ReplacedHostRemover succession;
+    private final HostReplacementGuard joinGuard;
+    private final LeaderRequestRouter route;
+    private final DeclaredGroupCreator declarers;
+    private final LeaderBalancer balancer;
+    private final boolean isRestored;
+
+    /** The membership protocols of the running replicas. */
+    private final List<HostedMembershipProtocol> protocols = new CopyOnWriteArrayList<>();
+
+    /**
+     * The last catalogue state that this host has processed. It is null while the root group is still replaying its log
+     * at startup. Used only on the root group's worker.
+     */
+    private @Nullable GroupCatalogueState state;
+
+    /**
+     * Creates the components that manage the placement of replicas on one host.
+     *
+     * @param resources the root group's resources
+     * @param replicas the number of replicas by group type name, for the types that set a fixed number
+     * @param usesZones whether this host is configured with its own availability zone, or with a preferred zone for
+     *     leaders
+     * @param profile supplies the information that this host reports for placing replicas
+     */
+    public ReplicaPlacementCoordinator(
+            GroupCatalogue catalogue,
+            GroupMemberAssembler<GroupCatalogueCommand, String, ?> root,
+            MemberThreadsAndListeners resources,
+            Map<String, Integer> replicas,
+            boolean usesZones,
+            Supplier<HostPlacementInfo> profile,
+            LongConsumer refineSizes,
+            ReplicaReportCollector replicaSurvey) {
+        this.catalogue = catalogue;
+        this.root = root.node();
+        this.resources = resources;
+        CommandSender<GroupCatalogueCommand, String> commands = root.commands();
+        reports = new ReplicaChangeReporter(root.route(), resources.worker, resources.timing);
+        long id = this.root.id();
+        SupportedGroupTypesQuery types = new SupportedGroupTypesQuery(
+                id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
+        hosts = root.replica()::membership;
+        GroupContext context = root.context();
+        isRestored = ClusterIds.isRestored(context.identity().clusterId());
+        ReplicaMoveMonitor watch = new ReplicaMoveMonitor(resources.timing::nanoTime, resources.timing.electionNanos());
+        survey = new HostPlacementInfoCollector(
+                id,
+                profile,
+                refineSizes,
+                watch,
+                hosts,
+                context.contacts(),
+                context.caller(),
+                resources.worker,
+                resources.timing);
+        editor = new GroupCatalogueUpdater(
+                catalogue::state, this.root, commands, survey, resources.worker, resources.timer, resources.timing);
+        mover = new ReplicaMoveCoordinator(
+                catalogue::state,
+                this.root,
+                commands,
+                survey,
+                editor,
+                hosts,
+                resources.worker,
+                resources.timing,
+                watch,
+                usesZones || !replicas.isEmpty());
+        requests = new MoveRequestHandler(commands, editor, survey, watch);
+        route = root.route();
+        succession = succession(id, root.settings().replaces);
+        joinGuard = new HostReplacementGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
+        declarers = new DeclaredGroupCreator(
+                commands,
+                types,
+                new InitialReplicaPlacementPlanner(survey, replicas),
+                resources,
+                context.random().nextLong());
+        balancer = new LeaderBalancer(id, catalogue, hosts, protocols, context, resources.timing);
+    }
+
+    /**
+     * Starts to process changes of the catalogue. Called once, when the root group's node is running.
+     *
+     * @param host receives each new catalogue state on the root group's worker, and starts and drops replicas
+     *     accordingly. It must use only the state that it receives, and must not read the catalogue itself (see
+     *     {@link GroupCatalogueChangeNotifier})
+     */
+    public void start(Consumer<GroupCatalogueState> host) {
+        new GroupCatalogueChangeNotifier(catalogue, resources.worker, current -> {
+                    boolean isUrgent = state == null || concernsMoves(state, current);
+                    GroupCatalogueState last = state;
+                    state = current;
+                    host.accept(current);
+                    protocols.forEach(this::update);
+                    declarers.onState(current);
+                    mover.onState(last, current, isUrgent);
+                })
+                .start(Objects.requireNonNull(root.get()), resources.timing.clock());
+        resources.worker.execute(succession::watch);
+    }
+
+    private static boolean concernsMoves(GroupCatalogueState before, GroupCatalogueState after) {
+        return !before.hosts().equals(after.hosts())
+                || before.paused() != after.paused()
+                || after.groups().changedSince(before.groups()).stream()
+                        .anyMatch(name -> before.group(name) != null && after.group(name) != null);
+    }
+
+    public GroupCatalogueUpdater editor() {
+        return editor;
+    }
+
+    /** Reports to the catalogue that this host's replica of a deleted group has stopped permanently. */
+    public void report(GroupCatalogueCommand.Dropped.Stop drop) {
+        reports.add(drop);
+    }
+
+    public GroupCatalogueState catalogue() {
+        return catalogue.state();
+    }
+
+    public DeclaredGroupCreator declarers() {
+        return declarers;
+    }
+
+    public LeaderBalancer balancer() {
+        return balancer;
+    }
+
+    public MoveRequestHandler requests() {
+        return requests;
+    }
+
+    public HostPlacementInfoCollector survey() {
+        return survey;
+    }
+
+    public ReplicaMoveCoordinator mover() {
+        return mover;
+    }
+
+    /**
+     * Returns a future for the case that this host joined the cluster as a replacement for another host. The future
+     * completes when that other host, if there is one, has been removed from the cluster.
+     */
+    public CompletableFuture<VoidResult> replacedHostRemoved() {
+        return succession.done();
+    }
+
+    /**
+     * Removes the host {@code replaced} from the cluster once it has no replicas left. {@code joiner} is the new host
+     * that replaces it. This method runs on the leader, because a new host of release a5da3a54 does not request the
+     * removal itself.
+     */
+    void removeWhenReleased(long joiner, long replaced) {
+        resources.worker.execute(succession(joiner, replaced)::watch);
+    }
+
+    private ReplacedHostRemover succession(long joiner, long replaced) {
+        return new ReplacedHostRemover(
+                joiner, replaced, hosts, catalogue::state, route, resources.worker, resources.timing);
+    }
+
+    HostReplacementGuard joinGuard() {
+        return joinGuard;
+    }
+
+    private void update(HostedMembershipProtocol protocol) {
+        GroupMetadata row = state == null ? null : state.group(protocol.row().name());
+        if (row != null && row.clusterId() == protocol.row().clusterId()) {
+            protocol.onRow(row);
+        }
+    }
+
+    /**
+     * Returns warnings about declared groups that do not exist yet, and about hosts that are prevented from joining. If
+     * this host leads the root group, the list also has warnings about replicas that cannot be placed.
+     */
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>(declarers.warnings());
+        warnings.addAll(joinGuard.warnings());
+        if (root.leader() == root.id()) {
+            if (!hasAlwaysBeenAlone()) {
+                warnings.addAll(mover.warnings());
+            }
+            for (long learner : hosts.get().configuration().learners()) {
+                // Warn only about groups that run on every host. ReplicaMoveCoordinator warns about the other groups,
+                // because it can tell a stuck replica from one that is being moved.
+                List<GroupMetadata> groups = catalogue.state().groupsOn(learner).stream()
+                        .filter(row -> row.assignment() == null)
+                        .toList();
+                if (!groups.isEmpty()) {
+                    warnings.add(RootGroupMembershipPolicy.notReleased(learner, groups)
+                            + ". Repair those groups. If its files are gone, remove it as lost");
+                }
+            }
+        }
+        return warnings;
+    }
+
+    /**
+     * Returns whether the cluster has only ever had this host. Such a cluster, as on a developer's machine, is
+     * unreplicated on purpose.
+     */
+    private boolean hasAlwaysBeenAlone() {
+        MemberTable table = hosts.get().table();
+        return table.members().size() == 1 && table.removed().isEmpty() && !isRestored;
+    }
+
+    /** Returns the policy that a hosted group's leader applies to changes of the group's membership. */
+    public MembershipChangePolicy rules(GroupMetadata row) {
+        return new HostedMembershipPolicy(catalogue, row.name(), row.clusterId());
+    }
+
+    /**
+     * Creates the object that keeps one replica's group membership in line with the catalogue. The object is notified
+     * of catalogue changes until the replica stops.
+     */
+    public HostedMembershipProtocol protocol(
+            GroupMetadata row, GroupMemberAssembler<?, ?, ?> group, MemberThreadsAndListeners groupResources) {
+        HostedMembershipProtocol protocol = new HostedMembershipProtocol(
+                row,
+                group.node(),
+                group.replica(),
+                group::taskContext,
+                group.route(),
+                group.newPromotion(0),
+                reports,
+                groupResources.worker,
+                groupResources.timing);
+        protocols.add(protocol);
+        var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
+        // Pass the group's current catalogue record to the new protocol. The record may have changed since the host
+        // decided to start the replica.
+        resources.worker.execute(() -> update(protocol));
+        return protocol;
+    }
+}

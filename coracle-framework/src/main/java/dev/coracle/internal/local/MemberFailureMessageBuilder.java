@@ -1,0 +1,87 @@
+package dev.coracle.internal.local;
+
+import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.settings.LogEntryToSkip;
+import dev.coracle.internal.state.OutboxAndTimerStateHandler;
+import dev.coracle.internal.state.RunningCommandTracker;
+import dev.coracle.internal.state.StateDivergedException;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Check;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Builds the error message that tells an operator why a member has stopped and what to do about it. */
+public final class MemberFailureMessageBuilder {
+    private static final String GUIDE = "Read docs/guide/state-machine-bugs.md in Coracle's documentation";
+
+    static final String OUT_OF_MEMORY =
+            "the process has run out of memory. No acknowledged write is lost. End the process, since other parts"
+                    + " of it may have failed as well, and give it more memory, or smaller commands and limits";
+
+    private MemberFailureMessageBuilder() {}
+
+    static String of(Throwable cause) {
+        if (cause instanceof StorageException
+                || cause instanceof StateDivergedException
+                || cause instanceof OutboxAndTimerStateHandler.MismatchException) {
+            return String.valueOf(cause.getMessage());
+        }
+        if (cause instanceof OutOfMemoryError) {
+            return OUT_OF_MEMORY + " (" + cause.getMessage() + ")";
+        }
+        if (cause instanceof Check.LostEntriesException lost) {
+            return lost.isLeadersLoss()
+                    ? "the leader has lost entries that were acknowledged: " + lost.getMessage()
+                            + ". Its directory, and those of a majority, were restored from older copies or lost"
+                            + " synced writes. This member's directory may be the only one that has them: KEEP IT, and"
+                            + " copy it before anything else. `coracle cluster recover` starts a new cluster from its"
+                            + " data; of a host, take `coracle cluster backup --from DIR` and restore that"
+                    : "this member has lost entries that it had acknowledged: " + lost.getMessage()
+                            + ". Its directory was restored from an older copy, or its disk lost synced writes. It must"
+                            + " not take part any more, because other members rely on the lost entries: set the"
+                            + " directory aside, remove the member, and let it join again with an empty one";
+        }
+        return "an invariant is broken, or the state machine failed: " + ApplicationCodeGuard.describe(cause)
+                + ". No acknowledged write is lost; find the cause before the node is started again,"
+                + " because it will read the same log. " + GUIDE;
+    }
+
+    /**
+     * Returns whether a failure is temporary, such as running out of file descriptors. The message is inspected because
+     * Java does not expose error numbers.
+     */
+    public static boolean isTemporary(@Nullable Throwable failure) {
+        Throwable cause = failure;
+        // Limit the depth, because the chain of causes could contain a cycle.
+        for (int depth = 0; cause != null && depth < 10; depth++, cause = cause.getCause()) {
+            if ((cause instanceof StorageException storage && storage.isTemporary())
+                    || (cause instanceof IOException
+                            && String.valueOf(cause.getMessage()).contains("Too many open files"))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the advice for a disk-based state machine that could not access its files while applying a command. */
+    public static String ofDisk(RunningCommandTracker.Failed command) {
+        return "the state machine could not use its files at entry " + command.index() + ": "
+                + ApplicationCodeGuard.describe(command.thrown())
+                + ". A restart applies this entry again. It must not be skipped, since other members may have applied it";
+    }
+
+    /**
+     * Returns the advice to the operator about a command that threw an exception.
+     *
+     * @param skipSetting the name of the {@code skipEntry} setting to show in the advice
+     */
+    public static String of(RunningCommandTracker.Failed command, long clusterId, String skipSetting) {
+        Class<?> type = command.type();
+        return "the state machine failed at entry " + command.index()
+                + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
+                + ApplicationCodeGuard.describe(command.thrown())
+                + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"
+                + " no member has applied the entry and the service cannot wait, start every member with " + skipSetting
+                + " set to \"" + new LogEntryToSkip(clusterId, command.index()) + "\". " + GUIDE;
+    }
+}

@@ -1,0 +1,43 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.World;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.state.ApplicationKindDetector;
+import dev.coracle.node.StorageException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the cluster kind (the kind of application that the cluster runs) in a data directory that an older version
+ * wrote without one. The running application's kind is recorded only if the directory's existing data shows that it
+ * belongs to that application. Recording a wrong kind would prevent the right application from starting.
+ */
+final class ApplicationKindRecorder {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private ApplicationKindRecorder() {}
+
+    static void watch(
+            ApplicationKindDetector replayed,
+            String own,
+            RaftNodeHolder node,
+            DataDirectory directory,
+            World.Worker worker) {
+        var unused = replayed.found().thenAccept(evidence -> {
+            if (node.wasRecovered(evidence.index()) && ApplicationKindCompatibility.match(own, evidence.kind())) {
+                worker.execute(() -> write(evidence.kind(), directory));
+            }
+        });
+    }
+
+    private static void write(String kind, DataDirectory directory) {
+        try {
+            directory.change(file -> file.withKind(kind));
+        } catch (StorageException e) {
+            LOG.info("the kind of the cluster could not be recorded; the next start tries again: {}", e.getMessage());
+        }
+    }
+}

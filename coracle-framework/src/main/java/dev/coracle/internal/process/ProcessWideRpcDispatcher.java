@@ -1,0 +1,97 @@
+package dev.coracle.internal.process;
+
+import dev.coracle.World;
+import dev.coracle.internal.backup.BackupSender;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.identity.MemberConnectionAdmission;
+import dev.coracle.internal.member.GroupCallDispatcher;
+import dev.coracle.internal.membership.JoiningNodeInfo;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RemoteMemberIdentity;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.nio.charset.StandardCharsets;
+
+/** Handles the calls that concern the process as a whole, and passes all other calls to the root group. */
+final class ProcessWideRpcDispatcher implements CallHandler {
+    private final GroupCallDispatcher group;
+    private final MemberConnectionAdmission admission;
+    private final DataDirectoryDowngradeGuard floor;
+    private final BackupSender backups;
+    private final LastBackupTimeRecorder lastBackup;
+    private final World.Worker worker;
+    private final MemberConfiguration<?, ?, ?> settings;
+    private final DataDirectory directory;
+
+    ProcessWideRpcDispatcher(
+            GroupCallDispatcher group,
+            MemberConnectionAdmission admission,
+            DataDirectoryDowngradeGuard floor,
+            BackupSender backups,
+            LastBackupTimeRecorder lastBackup,
+            World.Worker worker,
+            MemberConfiguration<?, ?, ?> settings,
+            DataDirectory directory) {
+        this.group = group;
+        this.admission = admission;
+        this.floor = floor;
+        this.backups = backups;
+        this.lastBackup = lastBackup;
+        this.worker = worker;
+        this.settings = settings;
+        this.directory = directory;
+    }
+
+    @Override
+    public long reservedRequestBytes() {
+        return settings.reservedRequestBytes;
+    }
+
+    @Override
+    public boolean isEssential(int kind) {
+        return CallKind.of(kind).isEssential();
+    }
+
+    @Override
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        try {
+            switch (CallKind.of(kind)) {
+                case IDENTIFY -> responder.answer(identity().encode());
+                case IDENTIFY_JOINER -> {
+                    if (directory.member().state() == ClusterIdentityFile.State.JOINING) {
+                        responder.answer(
+                                new JoiningNodeInfo(identity(), settings.replaces, directory.awaitsVote()).encode());
+                    } else {
+                        responder.refuse(MemberIds.nameOf(directory.member().id()) + " is not joining");
+                    }
+                }
+                case DIALECT ->
+                    responder.answer(
+                            ClusterIdentityFile.dialectText(directory.member().dialect())
+                                    .getBytes(StandardCharsets.UTF_8));
+                case PRESENCE -> admission.tellPresence(responder);
+                case VERSION -> floor.handle(new ByteReader(request), responder);
+                case CONFIRM_IDENTITY -> {
+                    RemoteMemberIdentity identity = RemoteMemberIdentity.read(new ByteReader(request));
+                    worker.execute(() -> admission.confirm(identity, responder));
+                }
+                case BACKUP -> backups.handle(new ByteReader(request), responder);
+                case LAST_BACKUP -> lastBackup.handle(new ByteReader(request), responder);
+                default -> group.handle(from, kind, request, responder);
+            }
+        } catch (MalformedException | IllegalArgumentException e) {
+            GroupCallDispatcher.refuse(kind, e, responder);
+        }
+    }
+
+    private RemoteMemberIdentity identity() {
+        ClusterIdentityFile file = directory.member();
+        return new RemoteMemberIdentity(file.clusterId(), file.id(), file.incarnation());
+    }
+}

@@ -1,0 +1,52 @@
+package dev.coracle.internal.raftify;
+
+import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.transport.grpc.CallException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** Remembers which members run raftify, and forwards tasks to them when they lead. */
+public final class RaftifyLeaderRequestForwarder implements NonCoracleLeaderRequestForwarder {
+    /** Creates the proxy for a leader that runs raftify. */
+    public interface Leaders {
+        RaftifyLeaderProxy at(long id, String address);
+    }
+
+    private final Leaders leaders;
+
+    /**
+     * The addresses of the nodes that are known to run raftify instead of Coracle. The set is cleared when the leader
+     * changes.
+     */
+    private final Set<String> addresses = ConcurrentHashMap.newKeySet();
+
+    public RaftifyLeaderRequestForwarder(Leaders leaders) {
+        this.leaders = leaders;
+    }
+
+    @Override
+    public boolean forward(RetryingRequest<?> attempt, long leader, String address) {
+        if (!addresses.contains(address)) {
+            return false;
+        }
+        leaders.at(leader, address).perform(attempt.task(), attempt.deadlineNanos(), attempt);
+        return true;
+    }
+
+    @Override
+    public boolean recognize(Throwable error, String address) {
+        if (!RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)) {
+            return false;
+        }
+        // Ignore the result of add(). A concurrent request may already have recorded that this node runs raftify, but
+        // this request must still be resent in raftify's protocol.
+        addresses.add(address);
+        return true;
+    }
+
+    void forgetAll() {
+        addresses.clear();
+    }
+}

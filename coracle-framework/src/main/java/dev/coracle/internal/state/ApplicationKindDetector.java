@@ -1,0 +1,64 @@
+package dev.coracle.internal.state;
+
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Detects whether a member's data was written by the key-value store or by an application, by inspecting the first
+ * snapshot or command that the member reads. This is needed for data directories of older versions, which do not record
+ * that information. Merely decoding the data would prove nothing, because a byte-array codec accepts any data.
+ */
+public final class ApplicationKindDetector {
+    /** The first bytes of a store's snapshot, in all versions that do not record the cluster kind. */
+    private static final byte[] STORE_SNAPSHOT = {'C', 'S', 'T', 'O'};
+
+    /**
+     * The first bytes of the command that binds a store to its cluster, in all versions that do not record the cluster
+     * kind.
+     */
+    private static final byte[] STORE_COMMAND = {8, 7};
+
+    /**
+     * The result of the detection.
+     *
+     * @param index the log index of the snapshot or command that was inspected
+     * @param kind whether the data belongs to the key-value store or to an application. The data does not show which
+     *     application
+     */
+    public record Evidence(long index, String kind) {}
+
+    private final CompletableFuture<Evidence> found = new CompletableFuture<>();
+
+    /** Returns a future that completes on the applier thread once the kind has been detected. */
+    public CompletableFuture<Evidence> found() {
+        return found;
+    }
+
+    void onCommand(long index, byte[] command) {
+        if (!found.isDone()) {
+            conclude(index, command, STORE_COMMAND);
+        }
+    }
+
+    /** Inspects the first bytes of a snapshot's state, and returns a stream that still yields the whole state. */
+    InputStream onSnapshot(long index, InputStream state) throws IOException {
+        if (found.isDone()) {
+            return state;
+        }
+        PushbackInputStream whole = new PushbackInputStream(state, STORE_SNAPSHOT.length);
+        byte[] beginning = whole.readNBytes(STORE_SNAPSHOT.length);
+        whole.unread(beginning);
+        conclude(index, beginning, STORE_SNAPSHOT);
+        return whole;
+    }
+
+    private void conclude(long index, byte[] data, byte[] ofStore) {
+        boolean store = Arrays.equals(Arrays.copyOf(data, ofStore.length), ofStore);
+        found.complete(new Evidence(
+                index, store ? ApplicationKindCompatibility.STORE : ApplicationKindCompatibility.APPLICATION));
+    }
+}
