@@ -282,6 +282,19 @@ class ExportFileTest {
     }
 
     @Test
+    void anEmptyFileIsRefusedAndTimersKeepTheirOrder() throws IOException {
+        try (TransferCluster cluster = new TransferCluster(1, 1, 1, builder -> {}, WALLETS)) {
+            assertThatThrownBy(() -> cluster.load("wallets", "")).hasMessageContaining("the file is empty");
+            String timer =
+                    "{'kind':'timer','key':'a','name':'%s','time':'2999-01-01T00:00:00Z','command':{'Book':{'cents':1}}}\n";
+            String file = "{'key':'a','state':{'cents':1,'bookings':0}}\n" + timer.formatted("settle")
+                    + timer.formatted("close");
+            cluster.load("wallets", file.replace('\'', '"'));
+            assertThat(cluster.export("wallets")).containsSubsequence("\"settle\"", "\"close\"");
+        }
+    }
+
+    @Test
     void aBadLineIsReportedWithItsNumberAndField() throws IOException {
         String good = "{\"key\":\"a\",\"state\":{\"cents\":1,\"bookings\":0}}\r\n\r\n";
         String cases = """

@@ -53,6 +53,9 @@ public final class EntityImporter {
 
     public EntityTransfer.Summary run(boolean allowsUnfrozen, LongConsumer progress) throws IOException {
         ExportLine first = nextLine();
+        if (first == null && before.stream().noneMatch(status -> status.fence().isImporting())) {
+            throw new IOException("the file is empty, so its export may have failed. Nothing was imported");
+        }
         ExportLine.Header header = first instanceof ExportLine.Header found ? found : null;
         if (header != null) {
             check(header, allowsUnfrozen);

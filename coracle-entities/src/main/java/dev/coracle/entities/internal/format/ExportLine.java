@@ -146,6 +146,11 @@ public sealed interface ExportLine {
         public Frozen {
             requireHex("frozen.id", id);
             require("frozen.otherTypes", otherTypes);
+            if (otherTypes.size() > 1024) {
+                throw new IllegalArgumentException(
+                        "frozen.otherTypes: has " + otherTypes.size() + " names, must have at most 1024");
+            }
+            otherTypes.forEach(type -> EntityStringValidator.name("frozen.otherTypes", String.valueOf(type)));
         }
     }
 

@@ -25,6 +25,9 @@ public final class JsonInput {
     /** The maximum number of characters in one object, not counting white space. */
     static final int MAX_CHARS = 64 << 20;
 
+    /** The maximum number of values in one object, which exceeds what one command can store. */
+    private static final int MAX_VALUES = 1_200_000;
+
     private static final JsonFactory JSON = JsonFactory.builder()
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
@@ -49,6 +52,7 @@ public final class JsonInput {
     private final JsonParser parser;
     private long line;
     private long chars;
+    private int values;
 
     public JsonInput(InputStream file) throws IOException {
         in = new CheckedInputStream(file, new CRC32C());
@@ -84,6 +88,7 @@ public final class JsonInput {
             }
             isInObject = true;
             chars = 0;
+            values = 0;
             return readObject();
         } catch (JsonProcessingException e) {
             String field = parser.getParsingContext().pathAsPointer().toString().replace('/', '.');
@@ -108,6 +113,10 @@ public final class JsonInput {
         chars += parser.getTextLength() + 1;
         if (chars > MAX_CHARS) {
             throw new IOException("line " + line + ": must not have more than " + MAX_CHARS + " characters");
+        }
+        if (++values > MAX_VALUES) {
+            throw new IOException("line " + line + ": must not have more than " + MAX_VALUES
+                    + " values; write one object per entity");
         }
         return switch (token) {
             case START_OBJECT -> readObject();

@@ -22,6 +22,7 @@ import dev.coracle.entities.internal.format.StoredTask;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.schema.ShardSchemas;
+import dev.coracle.entities.internal.schema.TaskDefinition;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -94,14 +95,20 @@ record EntityAdminHandler(
         return request instanceof ShardRequest.Unpark unpark ? unpark(unpark) : EntityQueryHandler.misdirected(request);
     }
 
-    private ShardResponse pause(String commandClass, int level) {
+    private ShardResponse pause(String requested, int level) {
         if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
             return levelTooLow("pausing", "would ignore the pause");
         }
+        // An imported file may have the former name of a class or task type, or one that no longer exists.
+        TaskDefinition<?, ?> task = schemas.own.taskNamed(requested);
+        String commandClass = task != null ? task.name() : schemas.own.currentName(requested);
         List<String> known = Stream.concat(
                         schemas.type.requests().commandClasses().stream(), schemas.own.taskInputs.keySet().stream())
                 .toList();
         if (!commandClass.equals(EntityAdmin.ALL_CLASSES) && !known.contains(commandClass)) {
+            if (batch.fence.isImporting()) {
+                return listPaused();
+            }
             return ShardResponse.of(RequestFailureReason.refused(
                     "unknown-class",
                     "commandClass: " + EntityStringValidator.quoted(commandClass) + " is not a command or task of "

@@ -20,6 +20,7 @@ import dev.coracle.entities.internal.work.UncommittedBatchState;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.HexFormat;
@@ -173,6 +174,15 @@ final class ShardExporter {
             byte[] from = after != null && order == 0 ? RowKeys.after(after) : prefix;
             ShardRowPage found = read(from, prefix, isShown ? MAX_SHOWN : Integer.MAX_VALUE, ENTITY_BYTES);
             int count = 0;
+            if (!isShown && RowKeys.isTimer(prefix) && Arrays.equals(from, prefix) && !found.hasMore()) {
+                // Timers with equal due times run in the order of their IDs, which an import assigns in the file's
+                // order.
+                found.items().stream()
+                        .sorted(Comparator.comparingLong(
+                                row -> RowValueFormats.TIMER.decode(row.value()).id()))
+                        .forEach(row -> addOwnedRow(key, table, prefix, row));
+                count = found.items().size();
+            }
             for (; count < found.items().size() && bytes < fullBytes; count++) {
                 addOwnedRow(key, table, prefix, found.items().get(count));
             }

@@ -125,8 +125,8 @@ record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, C
         }
         Letter letter = RowValueFormats.LETTER.decode(first.value());
         batch.inbox.remove(first.row());
-        if (letter.reason() != null && batch.lines.isBlocked(letter.to())) {
-            // A compensating command never waits behind a parked message.
+        if (letter.reason() != null && batch.lines.exists(letter.to())) {
+            // A compensating command never waits behind a message, because that message may get parked.
             var failures = new RowValueFormats.Failures(batch.nowMillis, 0, 0, "it arrived during a freeze");
             batch.parking.put(
                     new ParkedJobId(letter.to(), batch.nextId()),

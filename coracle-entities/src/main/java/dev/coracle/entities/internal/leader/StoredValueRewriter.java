@@ -234,13 +234,18 @@ final class StoredValueRewriter {
 
     /** Notes the schemas that a retry needs: the result's schema, and the schema of the command's fingerprint. */
     private void noteOutcome(RowValueFormats.Kept kept) {
-        ValueSchema command = recorded.schemas.get(kept.commandSchema());
+        ValueSchema command = kept.commandSchema() == 0 ? null : CommandFingerprint.schemaOf(kept, "", schemas);
         if (command == null) {
             inUse.add(UNTAGGED_OUTCOMES);
         } else {
             String name = command.type.fields.get(0).name();
             inUse.add(usageKey(command.id, SchemaHistory.REQUEST + name));
-            inUse.add(usageKey(new TaggedValue(kept.result()).schemaId(), SchemaHistory.RESULT + name));
+            long resultSchema = new TaggedValue(kept.result()).schemaId();
+            inUse.add(usageKey(resultSchema, SchemaHistory.RESULT + name));
+            // An import converts the result, but not the command, whose class may have had another name.
+            if (kept.importedSchema() != null) {
+                inUse.add(usageKey(resultSchema, SchemaHistory.RESULT + schemas.own.currentName(name)));
+            }
         }
     }
 

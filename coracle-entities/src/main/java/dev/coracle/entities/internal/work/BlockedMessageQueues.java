@@ -67,10 +67,6 @@ public final class BlockedMessageQueues {
         }
     }
 
-    public boolean isBlocked(String entity) {
-        return exists(entity) && of(entity).readyId() == 0;
-    }
-
     /** Returns the row key of the first message in a queue that is no longer blocked, or null if there is none. */
     public byte @Nullable [] firstReady() {
         byte[] line = ready.firstDueRow();
