@@ -1,6 +1,8 @@
 package dev.coracle.entities.internal.format;
 
-import java.nio.ByteBuffer;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -18,28 +20,32 @@ public record TaggedValue(byte[] bytes) {
     /** The size of a tag that has only the ID. */
     public static final int ID_TAG_BYTES = 2 + Long.BYTES;
 
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+
     private static final byte BY_ID = 1;
     private static final byte INLINE = 2;
     private static final int SCHEMA_START = ID_TAG_BYTES + Integer.BYTES;
 
     /** Tags a value that stays in a shard that has recorded the schema. */
     public static byte[] byId(long schemaId, byte[] value) {
-        return ByteBuffer.allocate(ID_TAG_BYTES + value.length)
-                .putShort(BY_ID)
-                .putLong(schemaId)
-                .put(value)
-                .array();
+        return tagged(BY_ID, schemaId, ID_TAG_BYTES, value);
     }
 
     /** Tags a value whose reader may not know the schema. */
     public static byte[] inline(long schemaId, byte[] schema, byte[] value) {
-        return ByteBuffer.allocate(SCHEMA_START + schema.length + value.length)
-                .putShort(INLINE)
-                .putLong(schemaId)
-                .putInt(schema.length)
-                .put(schema)
-                .put(value)
-                .array();
+        byte[] bytes = tagged(INLINE, schemaId, SCHEMA_START + schema.length, value);
+        INTS.set(bytes, ID_TAG_BYTES, schema.length);
+        System.arraycopy(schema, 0, bytes, SCHEMA_START, schema.length);
+        return bytes;
+    }
+
+    private static byte[] tagged(byte kind, long schemaId, int tagBytes, byte[] value) {
+        byte[] bytes = new byte[tagBytes + value.length];
+        bytes[1] = kind;
+        LONGS.set(bytes, 2, schemaId);
+        System.arraycopy(value, 0, bytes, tagBytes, value.length);
+        return bytes;
     }
 
     /** Returns true if the value has a well-formed tag. Decoding rejects a value whose tag is malformed. */
@@ -53,7 +59,7 @@ public record TaggedValue(byte[] bytes) {
 
     /** Returns the ID of the value's schema, or 0 if the value has no tag. */
     public long schemaId() {
-        return isTagged() ? ByteBuffer.wrap(bytes).getLong(2) : 0;
+        return isTagged() ? (long) LONGS.get(bytes, 2) : 0;
     }
 
     /** Returns the encoded schema of a value that has an inline tag. */
@@ -87,7 +93,7 @@ public record TaggedValue(byte[] bytes) {
         if (bytes[1] != INLINE || bytes.length <= SCHEMA_START) {
             return bytes[1] == BY_ID ? ID_TAG_BYTES : 0;
         }
-        int length = ByteBuffer.wrap(bytes).getInt(ID_TAG_BYTES);
+        int length = (int) INTS.get(bytes, ID_TAG_BYTES);
         return length > 0 && length < bytes.length - SCHEMA_START ? SCHEMA_START + length : 0;
     }
 }

@@ -120,7 +120,7 @@ final class EntityCallRunner {
     }
 
     private ShardResponse respond(ShardRequest.Call call, byte[] result) {
-        return ResponseEncoder.ofResults(schemas, call, call.command()).answer(result);
+        return ResponseEncoder.answerWithResult(schemas, call, call.command(), result);
     }
 
     private void keep(byte[] row, CommandFingerprint command, ShardResponse outcome) {

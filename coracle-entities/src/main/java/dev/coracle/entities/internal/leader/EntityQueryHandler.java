@@ -16,7 +16,7 @@ public record EntityQueryHandler(ShardSchemas schemas, EntityHandlerRunner<?> ru
         if (request instanceof ShardRequest.Ask ask) {
             ShardResponse outcome = rules.run(ask, applied);
             return outcome.problem() == null
-                    ? ResponseEncoder.ofResults(schemas, ask, ask.query()).answer(outcome.value())
+                    ? ResponseEncoder.answerWithResult(schemas, ask, ask.query(), outcome.value())
                     : outcome;
         }
         if (request instanceof ShardRequest.Find find) {

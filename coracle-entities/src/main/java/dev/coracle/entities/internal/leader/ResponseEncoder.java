@@ -33,13 +33,19 @@ record ResponseEncoder(
         return new ResponseEncoder(schemas, caller, SchemaHistory.STATE, schemas.own.state.schema);
     }
 
-    /** Returns the encoder for the result of a request that has run, or that was recognized as a retry. */
-    static ResponseEncoder ofResults(ShardSchemas schemas, ShardRequest.Versioned caller, byte[] request) {
+    /** Returns the response that contains the result of a request that has run, or that was recognized as a retry. */
+    static ShardResponse answerWithResult(
+            ShardSchemas schemas, ShardRequest.Versioned caller, byte[] request, byte[] result) {
+        TaggedValue tagged = new TaggedValue(result);
+        if (caller.schema() != 0 && caller.schema() == tagged.schemaId()) {
+            return new ShardResponse(tagged.value(), null, null);
+        }
         String name = EntityRequestTypeRegistry.classOf(request);
         String untaggedName = caller.schema() == 0 ? name : schemas.untaggedNameOf(request);
         SchemaVersion.RequestClass own = schemas.own.classNamed(name);
         return new ResponseEncoder(
-                schemas, caller, SchemaHistory.RESULT + untaggedName, own == null ? null : own.result().schema);
+                        schemas, caller, SchemaHistory.RESULT + untaggedName, own == null ? null : own.result().schema)
+                .answer(result);
     }
 
     /** Returns the response that contains one stored value. */

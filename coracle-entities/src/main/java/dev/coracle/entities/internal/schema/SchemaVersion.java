@@ -9,6 +9,7 @@ import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.conversion.ValueType;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +62,7 @@ public final class SchemaVersion {
     private final Map<String, RequestClass> byName = new TreeMap<>();
     private final Map<Class<?>, RequestClass> byClass = new HashMap<>();
     private final Map<String, String> formerClasses = new HashMap<>();
+    private final long[] requestSchemaIds;
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
     SchemaVersion(EntitySchema<?> type, SchemaDeclarations declarations) {
@@ -84,6 +86,10 @@ public final class SchemaVersion {
             byClass.put(requestClass, request);
             field.formerNames().forEach(former -> formerClasses.put(former, field.name()));
         });
+        requestSchemaIds = byName.values().stream()
+                .mapToLong(request -> request.schema.id)
+                .sorted()
+                .toArray();
         for (TableSchema<?, ?> table : type.listedTables()) {
             if (formerTables.containsKey(table.name())) {
                 throw SchemaDeclarations.stillInUse(table.name(), "the tables of " + typeName);
@@ -134,6 +140,11 @@ public final class SchemaVersion {
         registry.requireListed(request);
         return Objects.requireNonNull(
                 byClass.get(request instanceof Enum<?> constant ? constant.getDeclaringClass() : request.getClass()));
+    }
+
+    /** Returns true if the given ID is that of the current schema of a command or query. */
+    boolean isRequestSchema(long id) {
+        return Arrays.binarySearch(requestSchemaIds, id) >= 0;
     }
 
     /** Returns the request class that has or had the given simple name, or null if there is none. */

@@ -127,7 +127,11 @@ public final class ShardSchemas {
     }
 
     public Object decodeRequest(byte[] stored) {
-        return decode(own.requests, new TaggedValue(stored).isTagged() ? "" : roleOfRequest(stored), stored);
+        TaggedValue tagged = new TaggedValue(stored);
+        if (own.isRequestSchema(tagged.schemaId())) {
+            return requireValue(own.requests.plain.decode(tagged.value()));
+        }
+        return decode(own.requests, tagged.isTagged() ? "" : roleOfRequest(stored), stored);
     }
 
     public VersionedCodec rowsOf(String table) {
@@ -164,7 +168,10 @@ public final class ShardSchemas {
 
     private Object decode(VersionedCodec codec, String role, byte[] stored) {
         TaggedValue tagged = new TaggedValue(stored);
-        Object value = codec.decode(tagged.value(), writerOf(tagged, role, codec.schema), mode);
+        return requireValue(codec.decode(tagged.value(), writerOf(tagged, role, codec.schema), mode));
+    }
+
+    private static Object requireValue(@Nullable Object value) {
         if (value == null) {
             throw new IllegalArgumentException("the value is null");
         }
