@@ -11,6 +11,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.node.StorageObserver;
@@ -498,8 +499,12 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
         return acceptCodecShape != null && acceptCodecShape.contains(id);
     }
 
-    /** Returns the setting and value that would accept the given schema ID, in addition to those already accepted. */
+    /**
+     * Returns the setting and value that would accept the given schema ID. An entity type may need one ID for its records
+     * and another for its events, so for such a type the value also keeps the IDs that are already accepted.
+     */
     public String acceptCodecShapeAdvice(String id) {
-        return name("acceptCodecShape") + " set to " + id + (acceptCodecShape == null ? "" : "," + acceptCodecShape);
+        boolean keepsOthers = acceptCodecShape != null && machine instanceof SchemaRecordingStateMachine;
+        return name("acceptCodecShape") + " set to " + id + (keepsOthers ? "," + acceptCodecShape : "");
     }
 }
