@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class HostClientTest {
     private final List<AutoCloseable> opened = new ArrayList<>();
     private Hosts hosts;
@@ -280,7 +281,6 @@ class HostClientTest {
     }
 
     @Test
-    @Tag("slow")
     void aHostDoesNotDenyAGroupThatItHasDeclaredButThatIsNotRecordedYet() throws Exception {
         var other = GroupType.of("other", name -> new Hosts.Sum(), Codec.int64(), Codec.int64());
         hosts.start(1, hosts.alone(1).group("orders", SUM));
@@ -295,7 +295,6 @@ class HostClientTest {
     }
 
     @Test
-    @Tag("slow")
     void aQueryWhoseAnswerIsTooLargeRunsOnceAndIsRefused() throws Exception {
         AtomicInteger runs = new AtomicInteger();
         class Large extends ValueStateMachine<byte[], byte[], Long> implements QueryableStateMachine<byte[], byte[]> {
@@ -317,7 +316,6 @@ class HostClientTest {
     }
 
     @Test
-    @Tag("slow")
     void aClientsCertificateAllowsOnlyAClientsCallsToEveryGroup(@TempDir Path files) throws Exception {
         Path authorities = TlsFixtures.write(files.resolve("ca"), "authority", "client", "administrator");
         RaftHost host = hosts.start(

@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Whatever the bytes are, decoding ends in a value or in the one checked exception. A length that is believed would
  * show as an OutOfMemoryError or a NegativeArraySizeException here.
  */
+@Tag("slow")
 class HostileBytesTest {
     private static final ConfChangeType[] COMMON_TYPES = {
         ConfChangeType.ADD_NODE, ConfChangeType.REMOVE_NODE, ConfChangeType.ADD_LEARNER_NODE
@@ -55,7 +56,6 @@ class HostileBytesTest {
         assertThat(refusals).isPositive();
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @EnumSource(names = {"ETCD", "RAFT_RS"})
     void randomBytesAreAValueOrARefusal(Dialect dialect) {

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Every format of this module, with real bytes changed: a value or a refusal, for a little memory. */
+@Tag("slow")
 class MutatedBytesTest {
     private static final long SEED = 20_261_127;
     private static final int ROUNDS = 3_000;
@@ -55,7 +56,6 @@ class MutatedBytesTest {
         mutate(mutations, codec.encode(sample), codec::decode);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @EnumSource(names = {"ETCD", "RAFT_RS"})
     void whatTheCoreSendsAndStores(Dialect dialect) {

@@ -37,12 +37,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Drives the shards of one host second by second. A simulated crash discards the batch and starts a new term. */
+@Tag("slow")
 class HarmfulJobsTest {
     private static final Instant START = Instant.ofEpochSecond(1_000_000);
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("jdk")
+@Tag("slow")
 final class FileDiskTest {
     private final Disk disk = new FileDisk();
 

@@ -11,8 +11,10 @@ import dev.coracle.node.internal.base.Budgets;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class SharedLimitsTest {
     private static final int GROUPS = 40;
     private static final byte[] LARGEST = new byte[LARGEST_BYTES];

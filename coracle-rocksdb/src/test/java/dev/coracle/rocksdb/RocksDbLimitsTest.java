@@ -37,6 +37,7 @@ import org.rocksdb.Status;
 import org.rocksdb.WriteBufferManager;
 
 /** What RocksDB cannot do, or does differently than one expects, harms neither later commands nor other machines. */
+@Tag("slow")
 class RocksDbLimitsTest {
     private static final EntryInfo ENTRY = EntryInfo.of(1, Instant.EPOCH);
 
@@ -183,7 +184,6 @@ class RocksDbLimitsTest {
         return new RocksDBException(new Status(code, subCode, "Kein Speicherplatz"));
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @CsvSource({"48, 4", "4, 12000"})
     void idleMachinesLeaveWriteBuffersToABusyOne(int machines, int rowsEach) throws Exception {

@@ -13,12 +13,14 @@ import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A healthy majority serves, whatever the other nodes suffer; a fault of all nodes causes no elections. */
+@Tag("slow")
 class HealthyMajorityTest {
     enum Fault {
         APPLY_HANGS,

@@ -21,10 +21,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Checks that the simulation reports the mistakes of an application's state machine in a helpful way. */
+@Tag("slow")
 class ApplicationMistakesTest {
     /** A state machine that toggles names in a set, and makes the named mistake. Adding a name has a null result. */
     private record Names(String mistake, Set<String> names, Set<String> buffer)

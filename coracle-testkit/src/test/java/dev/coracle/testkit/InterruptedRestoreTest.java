@@ -20,11 +20,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Interrupts a restore or a recovery at each of its disk operations, and checks that it can be repeated. */
+@Tag("slow")
 class InterruptedRestoreTest {
     private static final Path DATA = MemberFiles.DIRECTORY;
     private static final long NOW_MILLIS = 1_800_000_000_000L;

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the testkit with an application's state machine that keeps its state in real files. */
+@Tag("slow")
 class OwnDiskMachineTest {
     private final Set<Journal> open = new HashSet<>();
     private final Set<Path> directories = new HashSet<>();
@@ -123,7 +124,6 @@ class OwnDiskMachineTest {
     }
 
     @Test
-    @Tag("slow")
     void aCorrectMachinePasses() {
         assertThat(simulation("none").hosts(3).run(1).restored()).isPositive();
     }

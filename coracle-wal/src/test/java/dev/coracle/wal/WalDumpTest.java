@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * What a dump prints, compared with what etcd 3.4.23's own reader printed of the same directories: random ones, written by
  * etcd, by hand and by this project, and most of them damaged. {@link EtcdFixturesTest} has what its raftexample wrote.
  */
+@Tag("slow")
 final class WalDumpTest {
     /** One directory, and what etcd's reader says of it with its snapshots and without. */
     private record Reading(String name, List<String> files, String with, String without) {

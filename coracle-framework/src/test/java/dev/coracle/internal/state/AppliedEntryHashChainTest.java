@@ -15,9 +15,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The rolling hash of what was applied. */
+@Tag("slow")
 class AppliedEntryHashChainTest {
     private final AppliedEntryHashChain chain = new AppliedEntryHashChain();
 

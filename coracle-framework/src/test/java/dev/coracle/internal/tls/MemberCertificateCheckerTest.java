@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 @Tag("jdk")
+@Tag("slow")
 class MemberCertificateCheckerTest {
     @TempDir
     private Path directory;

@@ -27,11 +27,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What the shared log does beyond the contract: rounds, limits, damage to one group, and dropping. */
+@Tag("slow")
 final class SharedLogStoreTest {
     private static final long GROUP = 1;
     private static final long OTHER = 2;

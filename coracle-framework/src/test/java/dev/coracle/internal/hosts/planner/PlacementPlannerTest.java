@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The planner with the real catalogue, and with groups that carry out each step at once. */
+@Tag("slow")
 class PlacementPlannerTest {
     private final GroupCatalogue catalogue = new GroupCatalogue();
 
@@ -301,7 +302,6 @@ class PlacementPlannerTest {
     }
 
     @Test
-    @Tag("slow")
     void randomClustersComeToRestEvenWithinEachZone() {
         for (long seed = 1; seed <= 30; seed++) {
             new PlacementPlannerTest().changeAtRandom(new Random(seed), "seed " + seed);

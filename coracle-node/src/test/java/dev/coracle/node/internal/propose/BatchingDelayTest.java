@@ -6,10 +6,12 @@ import java.util.ArrayDeque;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class BatchingDelayTest {
     private static final long MICROSECOND = 1_000;
     private static final long MILLISECOND = 1_000_000;

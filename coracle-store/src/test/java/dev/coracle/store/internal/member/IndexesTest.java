@@ -15,9 +15,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The member's indexes agree with a plain search. */
+@Tag("slow")
 class IndexesTest {
     private final Random random = new Random(1);
 

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The bytes of requests, replies and snapshots. {@code format-1.txt} has what the first version wrote for these samples. */
+@Tag("slow")
 class WireTest {
     private static final long SEED = 20_261_225;
     private static final HexFormat HEX = HexFormat.of();
@@ -138,7 +139,6 @@ class WireTest {
 
     /** Whatever a client sends is refused by the codec or answered, and a restored member answers the same. */
     @Test
-    @Tag("slow")
     void damagedRequestsNeverStopAMemberOrMakeTwoDiffer() throws IOException {
         Mutations mutations = new Mutations("requests of the store", SEED);
         for (int round = 0; round < 300; round++) {
