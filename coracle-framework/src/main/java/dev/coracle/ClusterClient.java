@@ -3,14 +3,14 @@ package dev.coracle;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.client.BackupReceiver;
-import dev.coracle.internal.client.ClientRequestContext;
+import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
-import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -133,15 +133,15 @@ public final class ClusterClient implements AutoCloseable {
         }
     }
 
-    private final ClientRequestContext origin;
+    private final ClientRequestRouteProvider origin;
     private final PendingRequestTracker requests;
     private final MemberAdminClient calls;
 
     private ClusterClient(Builder builder, World world) {
         Caller caller = world.networks().caller(builder.credentials);
         World.Worker worker = world.threads().worker("coracle-operator");
-        origin = new ClientRequestContext(
-                new ClientRequestContext.Options(
+        origin = new ClientRequestRouteProvider(
+                new ClientRequestRouteProvider.Options(
                         builder.addresses,
                         builder.clusterName,
                         /* repeatsLostQueries= */ true,
@@ -260,7 +260,7 @@ public final class ClusterClient implements AutoCloseable {
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
-        return requests.sendVoid(RequireVersionTask.ofOperator(level, applicationVersion));
+        return requests.sendVoid(RaiseMinimumVersionTask.ofOperator(level, applicationVersion));
     }
 
     /**

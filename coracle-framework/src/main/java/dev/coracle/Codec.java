@@ -8,7 +8,7 @@ import dev.coracle.internal.records.GenericValueCodec;
 import dev.coracle.internal.records.ListCodec;
 import dev.coracle.internal.records.NullableCodec;
 import dev.coracle.internal.records.RecordCodec;
-import dev.coracle.internal.records.TypeCodec;
+import dev.coracle.internal.records.GenericTypeValueCodec;
 import java.lang.reflect.Type;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -312,7 +312,7 @@ public interface Codec<T extends @Nullable Object> {
      * @throws IllegalArgumentException if the type is not supported
      */
     static Shaped<@Nullable Object> ofType(Type type) {
-        return new TypeCodec(type);
+        return new GenericTypeValueCodec(type);
     }
 
     /**

@@ -3,14 +3,14 @@ package dev.coracle;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
-import dev.coracle.internal.application.GuardedRequestObserver;
+import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupNames;
-import dev.coracle.internal.client.ClientRequestContext;
+import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.GroupRouteCache;
 import dev.coracle.internal.client.HostBackupDownloader;
 import dev.coracle.internal.client.HostedGroupAdminClient;
@@ -22,7 +22,7 @@ import dev.coracle.internal.membership.RemoveLostHostTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.ClusterIdentity;
-import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -152,7 +152,7 @@ public final class HostClient implements AutoCloseable {
          * none.
          */
         public Builder requestObserver(RequestObserver value) {
-            requestObserver = new GuardedRequestObserver(value);
+            requestObserver = new ExceptionCatchingRequestObserver(value);
             return this;
         }
 
@@ -193,7 +193,7 @@ public final class HostClient implements AutoCloseable {
         }
     }
 
-    private final ClientRequestContext root;
+    private final ClientRequestRouteProvider root;
 
     private final PendingRequestTracker rootRequests;
     private final MemberAdminClient calls;
@@ -208,8 +208,8 @@ public final class HostClient implements AutoCloseable {
         Caller caller = world.networks().caller(builder.credentials, ApplicationKindCompatibility.HOST);
         World.Worker worker = world.threads().worker("coracle-client");
         Duration timeout = builder.requestTimeout;
-        root = new ClientRequestContext(
-                new ClientRequestContext.Options(
+        root = new ClientRequestRouteProvider(
+                new ClientRequestRouteProvider.Options(
                         builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
                 world,
                 caller,
@@ -526,7 +526,7 @@ public final class HostClient implements AutoCloseable {
      * @see EntryInfo#requiredApplicationVersion
      */
     public CompletableFuture<@Nullable Void> require(int level, int applicationVersion) {
-        return rootRequests.sendVoid(RequireVersionTask.ofOperator(level, applicationVersion));
+        return rootRequests.sendVoid(RaiseMinimumVersionTask.ofOperator(level, applicationVersion));
     }
 
     /**

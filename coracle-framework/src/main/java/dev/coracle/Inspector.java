@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
@@ -228,8 +228,8 @@ public final class Inspector<C> {
 
     private Optional<String> decoded(byte[] data) {
         try {
-            return Optional.ofNullable(ApplicationCodeGuard.call(bytes -> formatter.format(codec.decode(bytes)), data));
-        } catch (ApplicationCodeGuard.FailedException e) {
+            return Optional.ofNullable(ApplicationCodeInvoker.call(bytes -> formatter.format(codec.decode(bytes)), data));
+        } catch (ApplicationCodeInvoker.FailedException e) {
             return Optional.empty();
         }
     }

@@ -7,7 +7,7 @@ import dev.coracle.effects.Once;
 import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.LastBackupTracker;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.command.SessionSequenceWindow;
 import dev.coracle.internal.effects.leader.OutboxAdminClient;
@@ -394,7 +394,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return inspect((engine, reply) -> engine.reports()
                 .collect(
                         deadline(),
-                        ReplyCallbacks.onDone(reply, reports -> reply.done(SafeStopEvaluator.ofMember(id, reports)))));
+                        ReplyCallbackFactory.onDone(reply, reports -> reply.done(SafeStopEvaluator.ofMember(id, reports)))));
     }
 
     /**
@@ -424,7 +424,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         if (dialect() == Dialect.NATIVE) {
             verifier.run(members(), request);
         } else {
-            request.failed(ReplyCallbacks.refused("a cluster of raft-rs's dialect cannot be verified"));
+            request.failed(ReplyCallbackFactory.refused("a cluster of raft-rs's dialect cannot be verified"));
         }
         return promise;
     }
@@ -462,7 +462,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     public void campaign() {
         RaftNode node = running() == null ? null : engine().node().get();
         if (node != null) {
-            node.campaign(deadline(), ReplyCallbacks.ignored());
+            node.campaign(deadline(), ReplyCallbackFactory.ignored());
         }
     }
 
@@ -476,7 +476,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> stepDown(long term) {
         return this.<@Nullable Void>inspect((engine, reply) ->
-                engine.leadership().stepDown(term, deadline(), ReplyCallbacks.onDone(reply, done -> reply.done(null))));
+                engine.leadership().stepDown(term, deadline(), ReplyCallbackFactory.onDone(reply, done -> reply.done(null))));
     }
 
     /**
@@ -503,7 +503,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
             RequestPromise<Long> promise = engine.requests().newPromise();
             Reply<Long> answer = engine.requests().newRequest(promise, 0);
             engine.snapshots()
-                    .take(deadline(), ReplyCallbacks.onDone(answer, snapshot -> answer.done(snapshot.index())));
+                    .take(deadline(), ReplyCallbackFactory.onDone(answer, snapshot -> answer.done(snapshot.index())));
             return promise;
         });
     }
@@ -621,7 +621,7 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     private CompletableFuture<@Nullable Void> refuseChange() {
         return engineOrRoot()
                 .requests()
-                .withoutResult(reply -> reply.failed(ReplyCallbacks.refused(ReplicaCallHandler.MEMBERS_FOLLOW_HOSTS)));
+                .withoutResult(reply -> reply.failed(ReplyCallbackFactory.refused(ReplicaCallHandler.MEMBERS_FOLLOW_HOSTS)));
     }
 
     /**

@@ -5,14 +5,14 @@ import dev.coracle.effects.ActiveStateMachine;
 import dev.coracle.effects.Once;
 import dev.coracle.effects.Publisher;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.application.GuardedRequestObserver;
-import dev.coracle.internal.application.GuardedStorageObserver;
+import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
+import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.process.ServerProcessAssembler;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.PublisherRegistration;
+import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.node.StorageException;
@@ -627,9 +627,9 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * @throws IllegalArgumentException if the topic already has a publisher
      */
     public <T> RaftBuilder<C, R, S> publisher(Topic<T> topic, Publisher<T> publisher) {
-        Map<String, PublisherRegistration<?>> all = new TreeMap<>(settings.publishers);
-        PublisherRegistration<?> earlier = all.put(
-                topic.name(), new PublisherRegistration<>(topic, Objects.requireNonNull(publisher, "publisher")));
+        Map<String, EventPublisherRegistration<?>> all = new TreeMap<>(settings.publishers);
+        EventPublisherRegistration<?> earlier = all.put(
+                topic.name(), new EventPublisherRegistration<>(topic, Objects.requireNonNull(publisher, "publisher")));
         settings.require(
                 earlier == null,
                 "publisher",
@@ -780,7 +780,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * continues.
      */
     public RaftBuilder<C, R, S> storageObserver(StorageObserver value) {
-        settings.storageObserver = new GuardedStorageObserver(Objects.requireNonNull(value, "storageObserver"));
+        settings.storageObserver = new ExceptionCatchingStorageObserver(Objects.requireNonNull(value, "storageObserver"));
         return this;
     }
 
@@ -789,7 +789,7 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * tracing. By default there is none.
      */
     public RaftBuilder<C, R, S> requestObserver(RequestObserver value) {
-        settings.requestObserver = new GuardedRequestObserver(value);
+        settings.requestObserver = new ExceptionCatchingRequestObserver(value);
         return this;
     }
 

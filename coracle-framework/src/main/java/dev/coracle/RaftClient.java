@@ -2,9 +2,9 @@ package dev.coracle;
 
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
-import dev.coracle.internal.application.GuardedRequestObserver;
+import dev.coracle.internal.application.ExceptionCatchingRequestObserver;
 import dev.coracle.internal.base.AddressValidator;
-import dev.coracle.internal.client.ClientRequestContext;
+import dev.coracle.internal.client.ClientRequestRouteProvider;
 import dev.coracle.internal.client.MemberAdminClient;
 import dev.coracle.internal.client.NullableResultUnwrapper;
 import dev.coracle.internal.client.StoreRpcCaller;
@@ -181,7 +181,7 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
          * none.
          */
         public Builder<C, R> requestObserver(RequestObserver value) {
-            requestObserver = new GuardedRequestObserver(value);
+            requestObserver = new ExceptionCatchingRequestObserver(value);
             return this;
         }
 
@@ -305,8 +305,8 @@ public final class RaftClient<C, R extends @Nullable Object> implements Proposer
                 ? new StoreRpcCaller(callers)
                 : callers.apply(builder.kind.toString());
         World.Worker worker = world.threads().worker("coracle-client");
-        ClientRequestContext origin = new ClientRequestContext(
-                new ClientRequestContext.Options(
+        ClientRequestRouteProvider origin = new ClientRequestRouteProvider(
+                new ClientRequestRouteProvider.Options(
                         builder.addresses, builder.clusterName, builder.repeatLostQueries, builder.callbackExecutor),
                 world,
                 caller,

@@ -1,6 +1,6 @@
 package dev.coracle;
 
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -101,7 +101,7 @@ public final class RaftException extends RuntimeException {
                         cause instanceof TimeoutException ? Kind.TIMED_OUT : Kind.UNKNOWN,
                         Certainty.UNKNOWN,
                         null,
-                        ApplicationCodeGuard.describe(cause),
+                        ApplicationCodeInvoker.describe(cause),
                         cause);
     }
 

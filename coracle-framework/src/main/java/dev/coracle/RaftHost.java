@@ -2,7 +2,7 @@ package dev.coracle;
 
 import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.backup.HostBackupHeader;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
@@ -222,7 +222,7 @@ public final class RaftHost implements AutoCloseable {
     public CompletableFuture<Boolean> delete(String name) {
         return host.request((deadlineNanos, reply) -> host.admin()
                 .deleter()
-                .delete(name, deadlineNanos, ReplyCallbacks.onDone(reply, report -> reply.done(report.existed()))));
+                .delete(name, deadlineNanos, ReplyCallbackFactory.onDone(reply, report -> reply.done(report.existed()))));
     }
 
     /**

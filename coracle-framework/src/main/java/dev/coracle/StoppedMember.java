@@ -7,7 +7,7 @@ import dev.coracle.internal.backup.BackupHeader;
 import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
-import dev.coracle.internal.backup.RestoredGroupBootstrap;
+import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
@@ -16,7 +16,7 @@ import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.directory.ConfigurationReplayer;
+import dev.coracle.internal.directory.MembershipLogReplayer;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
 import dev.coracle.internal.effects.state.LastEventIdFinder;
@@ -82,7 +82,7 @@ public final class StoppedMember implements AutoCloseable {
     private final SnapshotStore snapshots;
     private final LogStore log;
     private final LogStore.Recovered recovered;
-    private final ConfigurationReplayer members;
+    private final MembershipLogReplayer members;
     private EntryId last;
 
     private StoppedMember(
@@ -95,7 +95,7 @@ public final class StoppedMember implements AutoCloseable {
         this.log = log;
         recovered = log.recover(GROUP);
         LogFormat format = CoracleLogFormat.INSTANCE;
-        members = new ConfigurationReplayer(
+        members = new MembershipLogReplayer(
                 recovered.snapshot(), format.initialConfiguration(file.firstMembers()), format.changes(), LOG::warn);
         List<EntryId> terms = recovered.terms();
         last = new EntryId(terms.get(terms.size() - 1).term(), recovered.lastIndex());
@@ -493,7 +493,7 @@ public final class StoppedMember implements AutoCloseable {
      */
     private List<Entry> prepareChanges(long nowMillis) throws StorageException {
         long term =
-                RestoredGroupBootstrap.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
+                RestoredGroupLogWriter.firstTerm(Math.max(recovered.hardState().term(), last.term()), nowMillis);
         List<Entry> entries = new ArrayList<>();
         for (ConfChangeV2 change : changesToBeAlone()) {
             byte[] data = CoracleLogFormat.INSTANCE.changes().encode(change);

@@ -44,7 +44,7 @@ class ArchitectureTest {
     /** What a process has once. A class that uses one of these is a part of the host, too. */
     private static final Pattern HOST_PARTS = Pattern.compile(
             ROOT + "\\.(World|Network|internal\\.("
-                    + "(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.LateBoundNetwork|backup\\.BackupSender))");
+                    + "(process|directory|identity|tls|raftify)\\..*|hosts\\.[^.]*|local\\.DeferredNetworkReference|backup\\.BackupSender))");
 
     private static final JavaClasses MAIN;
     private static final JavaClasses BREAKERS;
@@ -269,8 +269,8 @@ class ArchitectureTest {
     void aGroupReachesWhatAProcessHasOnceOnlyThroughItsContext() {
         assertThat(pathsToTheHost("Raft")).isEmpty();
         assertThat(pathsToTheHost("RaftBuilder")).contains("RaftBuilder > ServerProcessAssembler");
-        assertThat(pathsToTheHost("internal.version.RequiredVersionRaiser"))
-                .contains("RequiredVersionRaiser > DataDirectoryDowngradeGuard > DataDirectory");
+        assertThat(pathsToTheHost("internal.version.ClusterMinimumVersionRaiser"))
+                .contains("ClusterMinimumVersionRaiser > DataDirectoryDowngradeGuard > DataDirectory");
     }
 
     /** Follows a class's dependencies through the framework's internal packages, until they reach a part of the host. */

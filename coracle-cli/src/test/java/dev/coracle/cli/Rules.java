@@ -135,7 +135,7 @@ record Rules(String root) {
                 root + ".internal.world.PlatformThreadWorkerFactory",
                 root + ".internal.world.DedicatedThreadWorker",
                 root + ".internal.future.RequestPromise",
-                root + ".internal.world.CallbackPool",
+                root + ".internal.world.CallbackThreadPool",
                 root + ".internal.application.InitialSnapshotRegistry",
                 // Only TestEntities draws IDs from this class. A simulated member supplies its own environment.
                 root + ".entities.internal.services.UnitTestShardEnvironment",

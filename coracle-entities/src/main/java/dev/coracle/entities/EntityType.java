@@ -2,7 +2,7 @@ package dev.coracle.entities;
 
 import dev.coracle.GroupType;
 import dev.coracle.RaftHostBuilder;
-import dev.coracle.entities.internal.conversion.SchemaDeclarations;
+import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import java.time.Duration;
@@ -171,7 +171,7 @@ public interface EntityType<S> {
         Objects.requireNonNull(function, "function");
         return EntitySchema.of(this)
                 .declare(all -> all.migration(
-                        new SchemaDeclarations.Migration(former, current, old -> function.apply(former.cast(old)))));
+                        new DeclaredSchemaChanges.Migration(former, current, old -> function.apply(former.cast(old)))));
     }
 
     /**

@@ -19,7 +19,7 @@ import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.shard.InMemoryShard;
@@ -67,7 +67,7 @@ class HarmfulJobsTest {
     private final List<Batch> applied = new ArrayList<>();
 
     private static List<InMemoryShard> newShards() {
-        PoisonJobCoordinator neighbours = new PoisonJobCoordinator();
+        CrossShardPoisonJobTracker neighbours = new CrossShardPoisonJobTracker();
         return IntStream.range(0, 8)
                 .mapToObj(i -> ShardAccess.withSchemas(new InMemoryShard(TYPE, "accounts/" + i, neighbours), 9))
                 .toList();

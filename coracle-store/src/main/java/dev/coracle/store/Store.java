@@ -13,7 +13,7 @@ import dev.coracle.World;
 import dev.coracle.node.StorageException;
 import dev.coracle.store.internal.client.RemoteStoreConnection;
 import dev.coracle.store.internal.client.StoreConnection;
-import dev.coracle.store.internal.client.TracedCall;
+import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.facade.DefaultProcessNameProvider;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.HostToStoreGroupConnection;
@@ -143,7 +143,7 @@ public interface Store extends AutoCloseable {
             machine.configure(builder);
             RequestObserver observer = builder.requestObserver().orElse(null);
             if (observer != null) {
-                builder.requestObserver(TracedCall.REQUESTS);
+                builder.requestObserver(StoreCallTrace.REQUESTS);
             }
             World own = RunningStoreMember.reserved(actual);
             return open(
@@ -188,7 +188,7 @@ public interface Store extends AutoCloseable {
             }
             RequestObserver observer = builder.requestObserver().orElse(null);
             if (observer != null) {
-                builder.requestObserver(TracedCall.REQUESTS);
+                builder.requestObserver(StoreCallTrace.REQUESTS);
             }
             builder.kind(ClusterKind.STORE).maxEntryBytes(Wire.MAX_ENTRY_BYTES).callbackExecutor(Runnable::run);
             RaftClient<Request, StoreResponse> opened = builder.open(RunningStoreMember.reserved(actual));

@@ -11,7 +11,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.Store;
 import dev.coracle.store.Watch;
 import dev.coracle.store.internal.client.StoreConnection;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
 import dev.coracle.testkit.internal.world.Host;
@@ -112,7 +112,7 @@ class StalledMemberTest {
                     new Class<?>[] {StoreConnection.class},
                     (proxy, method, arguments) -> Set.of("ask", "poll").contains(method.getName())
                             ? CompletableFuture.failedFuture(
-                                    StoreFailures.retryable(RaftException.Kind.TIMED_OUT, "no answer"))
+                                    StoreExceptionFactory.retryable(RaftException.Kind.TIMED_OUT, "no answer"))
                             : method.invoke(real, arguments));
             Supplier<Store> uninformed =
                     () -> new DefaultStore(deaf, processes.process(0).world(), TTL, TTL);

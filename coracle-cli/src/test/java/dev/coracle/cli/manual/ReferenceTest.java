@@ -293,7 +293,7 @@ class ReferenceTest {
             one key                         | store.internal.model.StoreRequestValidator              | MAX_KEY_BYTES
             the name of a lock              | store.internal.model.LockAndMapKeyNaming                   | MAX_NAME_CHARS
             operations in a list            | store.internal.model.StoreRequestValidator              | MAX_OPERATIONS
-            a result that is not            | store.internal.model.ReadEvaluator                  | MAX_RESULT_BYTES
+            a result that is not            | store.internal.model.ReadAndConditionExecutor                  | MAX_RESULT_BYTES
             pending requests of one process | store.internal.client.PendingRequestQuota                  | MAX_REQUESTS
             range reads                     | store.internal.member.QueryWorker                   | MAX_QUEUED
             listeners of one process        | store.internal.client.WatchListenerExecutor       | MAX_THREADS
@@ -303,7 +303,7 @@ class ReferenceTest {
             results that all sessions keep  | internal.state.ClientSessionTable                      | MAX_BYTES
             one result that a session keeps | internal.state.ClientSessionTable                      | MAX_RESULT_BYTES
             open requests of clients        | transport.grpc.internal.local.GrpcSettings   | DEFAULT_MAX_CALLS
-            spare threads                   | internal.world.CallbackPool                  | MAX_SPARE_THREADS
+            spare threads                   | internal.world.CallbackThreadPool                  | MAX_SPARE_THREADS
             an entity key                   | entities.internal.format.EntityStringValidator               | MAX_KEY_BYTES
             what one command writes         | entities.internal.format.Batch               | MAX_COMMAND_BYTES
             a call or a query               | entities.internal.format.Batch               | MAX_BYTES

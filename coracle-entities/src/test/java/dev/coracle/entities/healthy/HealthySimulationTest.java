@@ -7,7 +7,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftHost;
 import dev.coracle.StartException;
 import dev.coracle.World;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.node.StorageException;
@@ -69,7 +69,7 @@ class HealthySimulationTest {
         @Override
         public void start(int host, Shop shop) {
             SimProcess process = processes.boot(processes.host(host));
-            PoisonJobCoordinator coordinator = new PoisonJobCoordinator();
+            CrossShardPoisonJobTracker coordinator = new CrossShardPoisonJobTracker();
             var wallets = ShardGroupTypeFactory.of(WALLETS, group -> new InMemoryShard(WALLETS, group, coordinator));
             process.start(() -> {
                 try {

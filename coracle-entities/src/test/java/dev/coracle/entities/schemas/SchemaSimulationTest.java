@@ -24,7 +24,7 @@ class SchemaSimulationTest {
             bug(
                     "values are read by position",
                     Promise.NO_MISREAD,
-                    "conversion/ValueConversion",
+                    "conversion/SchemaToSchemaValueConverter",
                     "return isPositional ? value :",
                     "return true ? value :"),
             bug(
@@ -38,7 +38,7 @@ class SchemaSimulationTest {
                     Promise.EXACTLY_ONCE,
                     "leader/EntityCallRunner",
                     "requestKey != null && kept != null",
-                    "requestKey != null && kept != null && kept.commandSchema() == new TaggedValue(call.command()).schemaId()"),
+                    "requestKey != null && kept != null && kept.commandSchema() == new SchemaTaggedValue(call.command()).schemaId()"),
             bug(
                     "a retry from another version is refused",
                     Promise.STORED_RESULTS,
@@ -60,7 +60,7 @@ class SchemaSimulationTest {
             bug(
                     "a migration retires no schema",
                     Promise.MIGRATION,
-                    "leader/StoredValueRewriter",
+                    "leader/SchemaMigrationStep",
                     "isInUse(entry) ? entry : entry.retired()",
                     "entry"));
 

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Codec;
 import dev.coracle.contracts.Mutations;
-import dev.coracle.entities.internal.conversion.SchemaDeclarations;
-import dev.coracle.entities.internal.conversion.ValueConversion;
+import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -23,16 +23,16 @@ import org.junit.jupiter.api.Test;
 
 /** Converts single values between two versions of a record, in both directions. */
 class ValueConversionTest {
-    private static final SchemaDeclarations NONE = SchemaDeclarations.NONE;
+    private static final DeclaredSchemaChanges NONE = DeclaredSchemaChanges.NONE;
 
-    private record Version(Class<?> type, SchemaDeclarations declarations) {
+    private record Version(Class<?> type, DeclaredSchemaChanges declarations) {
         ValueSchema schema() {
             return ValueSchema.decode(ValueSchema.of(declarations.typeOf(Codec.ofType(type))).bytes);
         }
 
-        ValueConversion from(Version writer) {
-            return new ValueConversion(
-                    writer.schema().type, schema().type, ValueConversion.Mode.STRICT, declarations.resolveMigrations());
+        SchemaToSchemaValueConverter from(Version writer) {
+            return new SchemaToSchemaValueConverter(
+                    writer.schema().type, schema().type, SchemaToSchemaValueConverter.Mode.STRICT, declarations.resolveMigrations());
         }
 
         Object read(Version writer, Object value) {
@@ -46,9 +46,9 @@ class ValueConversionTest {
     }
 
     @SuppressWarnings("unchecked")
-    private static <O> SchemaDeclarations migrating(
-            SchemaDeclarations before, Class<O> source, Class<?> target, Function<O, ?> function) {
-        return before.migration(new SchemaDeclarations.Migration(source, target, (Function<Object, ?>) function));
+    private static <O> DeclaredSchemaChanges migrating(
+            DeclaredSchemaChanges before, Class<O> source, Class<?> target, Function<O, ?> function) {
+        return before.migration(new DeclaredSchemaChanges.Migration(source, target, (Function<Object, ?>) function));
     }
 
     record Photo(byte[] image) {}
@@ -223,7 +223,7 @@ class ValueConversionTest {
         Version cents = plain(Cents.class);
         Version euros =
                 new Version(Euros.class, migrating(NONE, Cents.class, Euros.class, old -> new Euros(old.cents / 100)));
-        SchemaDeclarations both = migrating(
+        DeclaredSchemaChanges both = migrating(
                 migrating(NONE, Cents.class, Exact.class, old -> new Exact(BigDecimal.valueOf(old.cents, 2), "EUR")),
                 Euros.class,
                 Exact.class,
@@ -273,7 +273,7 @@ class ValueConversionTest {
     private static boolean converts(byte[] schema, byte[] value, ValueSchema reader) {
         try {
             ValueSchema writer = ValueSchema.decode(schema);
-            return new ValueConversion(writer.type, reader.type, ValueConversion.Mode.LENIENT, List.of())
+            return new SchemaToSchemaValueConverter(writer.type, reader.type, SchemaToSchemaValueConverter.Mode.LENIENT, List.of())
                             .convert(value, writer, reader)
                     != null;
         } catch (IllegalArgumentException refused) {

@@ -14,7 +14,7 @@ import dev.coracle.entities.Entities;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityHost;
 import dev.coracle.entities.EntityType;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.testkit.internal.operations.Business;
@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 public final class EntityBank implements Business {
     /** Creates replicas, on the heap or on disk. */
     public interface Machines {
-        ShardStateMachine create(EntityType<?> type, String group, PoisonJobCoordinator neighbours);
+        ShardStateMachine create(EntityType<?> type, String group, CrossShardPoisonJobTracker neighbours);
     }
 
     private record Handles(Entities<Account> accounts, EntityAdmin admin) {}
@@ -114,7 +114,7 @@ public final class EntityBank implements Business {
                 .handler(Account.CHARGE, provider::handle)
                 .handler(Account.NOTIFY, provider::handle);
         for (EntityType<Account> type : List.of(Account.TYPE.keepKeys(keyTime), Account.CARDS.keepKeys(keyTime))) {
-            PoisonJobCoordinator neighbours = new PoisonJobCoordinator();
+            CrossShardPoisonJobTracker neighbours = new CrossShardPoisonJobTracker();
             var groups = ShardGroupTypeFactory.of(
                             type,
                             group -> new Witness(shards.create(type, group, neighbours), audit, rules, provider)
@@ -129,7 +129,7 @@ public final class EntityBank implements Business {
             }
         }
         host.type(ShardGroupTypeFactory.of(
-                        Account.NOWHERE, group -> shards.create(Account.NOWHERE, group, new PoisonJobCoordinator())))
+                        Account.NOWHERE, group -> shards.create(Account.NOWHERE, group, new CrossShardPoisonJobTracker())))
                 .publisher(Account.BOOKED, Publisher.blocking(this::publish));
     }
 

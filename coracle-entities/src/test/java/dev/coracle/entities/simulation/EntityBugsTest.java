@@ -109,7 +109,7 @@ public class EntityBugsTest {
             bug(
                     "a pause of one class is ignored",
                     Promise.PAUSES,
-                    "leader/CommandPauseRegistry",
+                    "leader/PausedCommandFilter",
                     "names.contains(version.currentName(job.commandClass()))",
                     "false"),
             bug(

@@ -1,7 +1,7 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.schema.EntitySchema;
 
 /** A message or a refund. */
@@ -11,7 +11,7 @@ record Mail(Step step, String from, String to, boolean hasRefund) {
                 (Step) EntitySchema.of(Account.TYPE)
                         .requests()
                         .values()
-                        .decode(new TaggedValue(letter.command()).value()),
+                        .decode(new SchemaTaggedValue(letter.command()).value()),
                 letter.from(),
                 letter.to(),
                 letter.refund() != null);

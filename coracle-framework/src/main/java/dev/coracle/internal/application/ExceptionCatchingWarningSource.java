@@ -13,8 +13,8 @@ public record ExceptionCatchingWarningSource(WarningSource source, MemberLogger 
     @Override
     public List<String> warnings() {
         try {
-            return ApplicationCodeGuard.call(machine -> List.copyOf(machine.warnings()), source);
-        } catch (ApplicationCodeGuard.FailedException e) {
+            return ApplicationCodeInvoker.call(machine -> List.copyOf(machine.warnings()), source);
+        } catch (ApplicationCodeInvoker.FailedException e) {
             return List.of("the warnings() of its state machine threw " + e.getMessage());
         }
     }
@@ -22,8 +22,8 @@ public record ExceptionCatchingWarningSource(WarningSource source, MemberLogger 
     @Override
     public List<Usage> usage() {
         try {
-            return ApplicationCodeGuard.call(machine -> List.copyOf(machine.usage()), source);
-        } catch (ApplicationCodeGuard.FailedException e) {
+            return ApplicationCodeInvoker.call(machine -> List.copyOf(machine.usage()), source);
+        } catch (ApplicationCodeInvoker.FailedException e) {
             e.log(log.named("the usage() of the state machine threw"));
             return List.of();
         }

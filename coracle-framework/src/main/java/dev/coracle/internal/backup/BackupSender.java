@@ -3,7 +3,7 @@ package dev.coracle.internal.backup;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -93,7 +93,7 @@ public final class BackupSender implements AutoCloseable {
         }
         source.open(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
-                ReplyCallbacks.of(opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
+                ReplyCallbackFactory.of(opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
                 e -> responder.refuse(String.valueOf(e.getMessage())));
     }
 

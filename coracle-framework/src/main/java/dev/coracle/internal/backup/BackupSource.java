@@ -3,7 +3,7 @@ package dev.coracle.internal.backup;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.GroupMemberIdentity;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -72,14 +72,14 @@ public final class BackupSource implements AutoCloseable {
         if (identity.dialect() == Dialect.NATIVE) {
             open(deadlineNanos, MAX_TRIES, reply, unreadable);
         } else {
-            reply.failed(ReplyCallbacks.refused(NO_BACKUPS));
+            reply.failed(ReplyCallbackFactory.refused(NO_BACKUPS));
         }
     }
 
     private void open(long deadlineNanos, int tries, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         Consumer<StorageException> retry =
                 tries > 1 ? e -> open(deadlineNanos, tries - 1, reply, unreadable) : unreadable;
-        snapshots.takeComplete(deadlineNanos, ReplyCallbacks.onDone(reply, snapshot -> {
+        snapshots.takeComplete(deadlineNanos, ReplyCallbackFactory.onDone(reply, snapshot -> {
             pendingOpens.add(() -> open(snapshot, reply, retry));
             worker.execute(this::drain);
             if (closed) {
@@ -90,7 +90,7 @@ public final class BackupSource implements AutoCloseable {
 
     private void open(SnapshotMetadata snapshot, Reply<Opened> reply, Consumer<StorageException> unreadable) {
         if (closed) {
-            reply.failed(ReplyCallbacks.failure(Failure.Kind.STOPPED, "the node has stopped"));
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the node has stopped"));
             return;
         }
         try {

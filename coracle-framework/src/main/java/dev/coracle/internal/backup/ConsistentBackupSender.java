@@ -3,10 +3,10 @@ package dev.coracle.internal.backup;
 import dev.coracle.World;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.internal.state.LogRetentionHolds;
 import dev.coracle.node.Failure;
@@ -90,7 +90,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
 
     private final BiFunction<String, Long, @Nullable ConsistentBackupSource> sources;
     private final GroupCatalogueChangeDelayer changes;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final World.Worker worker;
     private final Map<Long, Cut> cuts = new ConcurrentSkipListMap<>();
     private final AtomicLong numbers = new AtomicLong();
@@ -113,7 +113,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
     public ConsistentBackupSender(
             BiFunction<String, Long, @Nullable ConsistentBackupSource> sources,
             GroupCatalogueChangeDelayer changes,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             World.Worker worker) {
         this.sources = sources;
         this.changes = changes;
@@ -135,14 +135,14 @@ public final class ConsistentBackupSender implements AutoCloseable {
     public void handle(ConsistentBackupRequest request, Reply<byte[]> caller) {
         long number = newNumber();
         unanswered.put(number, caller);
-        Reply<byte[]> reply = ReplyCallbacks.of(
+        Reply<byte[]> reply = ReplyCallbackFactory.of(
                 bytes -> Optional.ofNullable(unanswered.remove(number)).ifPresent(open -> open.done(bytes)),
                 failure -> fail(number, failure));
         worker.execute(() -> {
             try {
                 perform(request, reply);
             } catch (IOException | StorageException | RuntimeException | OutOfMemoryError e) {
-                reply.failed(ReplyCallbacks.refused(String.valueOf(e.getMessage())));
+                reply.failed(ReplyCallbackFactory.refused(String.valueOf(e.getMessage())));
             }
         });
         if (closed) {
@@ -184,7 +184,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
                 long deadlineNanos = timing.requestDeadlineNanos();
                 source.catchUp(
                         deadlineNanos,
-                        ReplyCallbacks.onDone(
+                        ReplyCallbackFactory.onDone(
                                 reply,
                                 index -> worker.execute(() -> probe(source, request.mark(), deadlineNanos, reply))));
             }
@@ -264,9 +264,9 @@ public final class ConsistentBackupSender implements AutoCloseable {
         source.snapshots()
                 .open(
                         timing.nanoTime() + SNAPSHOT_NANOS,
-                        ReplyCallbacks.of(onOpened, onFailure),
+                        ReplyCallbackFactory.of(onOpened, onFailure),
                         unreadable ->
-                                onFailure.accept(ReplyCallbacks.refused(String.valueOf(unreadable.getMessage()))));
+                                onFailure.accept(ReplyCallbackFactory.refused(String.valueOf(unreadable.getMessage()))));
     }
 
     private static ByteWriter markOf(ConsistentBackupSource source) {
@@ -292,7 +292,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
 
     private void mark(Part part, long mark, Reply<byte[]> reply) {
         OutboxAndTimerState effects = part.source.effects();
-        Reply<Long> applied = ReplyCallbacks.onDone(
+        Reply<Long> applied = ReplyCallbackFactory.onDone(
                 reply,
                 index -> worker.execute(() -> {
                     OptionalLong last = mark == 0 && !effects.origin().hasBegun()
@@ -302,7 +302,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
                         part.last = last.getAsLong();
                         reply.done(ByteWriter.bytesOf(part.last + 1));
                     } else {
-                        reply.failed(ReplyCallbacks.refused(
+                        reply.failed(ReplyCallbackFactory.refused(
                                 "its effects have just begun, or its replica has received a snapshot"));
                     }
                 }));
@@ -363,6 +363,6 @@ public final class ConsistentBackupSender implements AutoCloseable {
         cuts.keySet().forEach(this::end);
         unanswered
                 .keySet()
-                .forEach(number -> fail(number, ReplyCallbacks.failure(Failure.Kind.STOPPED, "the host has stopped")));
+                .forEach(number -> fail(number, ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the host has stopped")));
     }
 }

@@ -1,12 +1,12 @@
 package dev.coracle.internal.backup;
 
 import dev.coracle.effects.EffectId;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.leader.MessageRecipientIdRecorder;
 import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -33,7 +33,7 @@ public record ConsistentBackupSource(
         OutboxAndTimerState effects,
         OutboxAdminRequestHandler control,
         LeaderRequestRouter route,
-        RaftNodeHolder node,
+        DeferredRaftNodeReference node,
         Log log,
         MessageRecipientIdRecorder addresses,
         Supplier<CompatibilityVersion> required,
@@ -56,7 +56,7 @@ public record ConsistentBackupSource(
                         route,
                         task,
                         deadlineNanos,
-                        ReplyCallbacks.onDone(reply, status -> catchUp(deadlineNanos, reply)))
+                        ReplyCallbackFactory.onDone(reply, status -> catchUp(deadlineNanos, reply)))
                 .begin();
     }
 

@@ -266,8 +266,8 @@ public final class HostBackupRestorer {
             PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits);
             ChecksummedLogRangeFinder agreed = new ChecksummedLogRangeFinder();
             GroupBackupFormat.EntrySink entries = entry -> commit(log, agreed.take(entry));
-            RestoredGroupBootstrap group =
-                    new RestoredGroupBootstrap(id, small == null ? entries : small.beforeEntries(entries));
+            RestoredGroupLogWriter group =
+                    new RestoredGroupLogWriter(id, small == null ? entries : small.beforeEntries(entries));
             RestoredLogSummary.Snapshots store = RestoredLogSummary.Snapshots.of(snapshots, log);
             RestoredLogSummary restored =
                     group.fill(reader, row.name(), traits, small == null ? store : small.beforeSnapshot(store));
@@ -304,7 +304,7 @@ public final class HostBackupRestorer {
 
         EntryId found(LogStore log, EntryId last, BackupHeader backup, Bytes details, CompatibilityVersion required)
                 throws IOException, StorageException {
-            return new RestoredGroupBootstrap(id, entry -> commit(log, entry))
+            return new RestoredGroupLogWriter(id, entry -> commit(log, entry))
                     .found(last, Math.max(world.timeMillis(), backup.timeMillis()), details, required);
         }
 

@@ -2,7 +2,7 @@ package dev.coracle.internal.backup;
 
 import dev.coracle.Member;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -56,7 +56,7 @@ public final class SnapshotTaker {
         RaftNode node = local.node();
         node.read(
                 cappedDeadline(requestTimeoutNanos, deadlineNanos),
-                ReplyCallbacks.onDone(reply, index -> node.snapshot(deadlineNanos, reply)));
+                ReplyCallbackFactory.onDone(reply, index -> node.snapshot(deadlineNanos, reply)));
     }
 
     /**

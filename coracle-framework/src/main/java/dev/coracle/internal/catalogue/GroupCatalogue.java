@@ -111,7 +111,7 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
                                 row.replicaOn(host) != null || state.hosts().contains(host));
     }
 
-    private String declare(GroupCatalogueCommand.Declare command, Map<String, GroupHostLayout> layouts) {
+    private String declare(GroupCatalogueCommand.Declare command, Map<String, DesiredGroupHosts> layouts) {
         GroupCatalogueState before = state;
         Set<String> names = new HashSet<>();
         for (GroupDeclaration declared : command.declarations()) {
@@ -153,7 +153,7 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
         return refusal == null ? ACCEPTED : refusal;
     }
 
-    private boolean areOnVoters(Map<String, GroupHostLayout> layouts) {
+    private boolean areOnVoters(Map<String, DesiredGroupHosts> layouts) {
         return layouts.values().stream().allMatch(each -> state.hosts().containsAll(each.hosts()));
     }
 

@@ -130,7 +130,7 @@ public sealed interface GroupCatalogueCommand {
      *
      * @param layouts the hosts on which each group is to run, by group name
      */
-    record Place(Declare declare, Map<String, GroupHostLayout> layouts) implements GroupCatalogueCommand {
+    record Place(Declare declare, Map<String, DesiredGroupHosts> layouts) implements GroupCatalogueCommand {
         private static final int TAG = 3;
 
         public Place {
@@ -145,11 +145,11 @@ public sealed interface GroupCatalogueCommand {
         @Override
         public void write(ByteWriter out) {
             declare.writeFields(out.int8(TAG));
-            GroupHostLayout.writeAll(layouts, out);
+            DesiredGroupHosts.writeAll(layouts, out);
         }
 
         private static Place read(ByteReader in) throws MalformedException {
-            return new Place(Declare.read(in), GroupHostLayout.readAll(in));
+            return new Place(Declare.read(in), DesiredGroupHosts.readAll(in));
         }
     }
 
@@ -161,7 +161,7 @@ public sealed interface GroupCatalogueCommand {
         private static final int TAG = 4;
 
         /** A new layout for one group, which applies only if the group's row still equals {@code expected}. */
-        public record Step(GroupMetadata expected, GroupHostLayout layout) {}
+        public record Step(GroupMetadata expected, DesiredGroupHosts layout) {}
 
         public Rearrange {
             steps = List.copyOf(steps);
@@ -179,7 +179,7 @@ public sealed interface GroupCatalogueCommand {
         private static Rearrange read(ByteReader in) throws MalformedException {
             List<Step> steps = new ArrayList<>();
             for (int i = in.count("steps", 1); i > 0; i--) {
-                steps.add(new Step(GroupMetadata.read(in), GroupHostLayout.read(in)));
+                steps.add(new Step(GroupMetadata.read(in), DesiredGroupHosts.read(in)));
             }
             return new Rearrange(steps);
         }
@@ -236,19 +236,19 @@ public sealed interface GroupCatalogueCommand {
      *     created. The command is ignored if that key has been used since. A delayed duplicate of the command therefore
      *     cannot recreate a group that was deleted meanwhile.
      */
-    record Create(Declare declare, Map<String, GroupHostLayout> layouts, long firstKey)
+    record Create(Declare declare, Map<String, DesiredGroupHosts> layouts, long firstKey)
             implements GroupCatalogueCommand {
         private static final int TAG = 7;
 
         @Override
         public void write(ByteWriter out) {
             declare.writeFields(out.int8(TAG));
-            GroupHostLayout.writeAll(layouts, out);
+            DesiredGroupHosts.writeAll(layouts, out);
             out.int64(firstKey);
         }
 
         private static Create read(ByteReader in) throws MalformedException {
-            return new Create(Declare.read(in), GroupHostLayout.readAll(in), in.int64("firstKey"));
+            return new Create(Declare.read(in), DesiredGroupHosts.readAll(in), in.int64("firstKey"));
         }
     }
 

@@ -54,7 +54,7 @@ final class GroupCatalogueCommandApplier {
     GroupCatalogueState declare(
             List<GroupDeclaration> missing,
             long seed,
-            Map<String, GroupHostLayout> layouts,
+            Map<String, DesiredGroupHosts> layouts,
             List<GroupMetadata> adopted) {
         Set<Long> clusterIds = new HashSet<>(Set.of(0L));
         before.values().forEach(row -> clusterIds.add(row.clusterId()));
@@ -92,7 +92,7 @@ final class GroupCatalogueCommandApplier {
     private void add(
             GroupDeclaration declared,
             long seed,
-            Map<String, GroupHostLayout> layouts,
+            Map<String, DesiredGroupHosts> layouts,
             Set<Long> clusterIds,
             boolean created) {
         setShards(declared.name(), declared.shards());
@@ -104,7 +104,7 @@ final class GroupCatalogueCommandApplier {
                 clusterId++;
             }
             List<ReplicaMetadata> replicas = new ArrayList<>();
-            GroupHostLayout arranged = layouts.get(name);
+            DesiredGroupHosts arranged = layouts.get(name);
             List<Long> first = arranged == null ? hosts : arranged.hosts();
             ReplicaAssignment assignment =
                     arranged == null ? null : arranged.assignment().withoutTarget();
@@ -196,7 +196,7 @@ final class GroupCatalogueCommandApplier {
 
     GroupCatalogueState rearrange(List<Rearrange.Step> steps) {
         for (Rearrange.Step step : steps) {
-            GroupHostLayout next = step.layout();
+            DesiredGroupHosts next = step.layout();
             put(placed(step.expected(), next.hosts(), Set.of(), next.assignment()));
         }
         return state();

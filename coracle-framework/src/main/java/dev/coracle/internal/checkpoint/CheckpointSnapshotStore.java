@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A snapshot store whose snapshots may be checkpoints. It presents them in one of two forms. For transfers and backups,
  * a snapshot is a single stream: the {@link CheckpointManifest}, followed by the contents of the files. For the member's own
- * node, a snapshot is only the manifest, because the {@link DiskStateMachineManager} uses the files in place. Snapshots that are
+ * node, a snapshot is only the manifest, because the {@link DiskStateMachineLifecycle} uses the files in place. Snapshots that are
  * not checkpoints are passed through unchanged.
  */
 public final class CheckpointSnapshotStore implements SnapshotStore {

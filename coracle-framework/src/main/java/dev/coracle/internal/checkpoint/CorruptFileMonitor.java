@@ -20,7 +20,7 @@ final class CorruptFileMonitor {
 
     private final CheckpointDirectories checkpoints;
     private final StateMachineWorkingDirectory working;
-    private final DiskStateMachineManager.MemberServices member;
+    private final DiskStateMachineLifecycle.MemberServices member;
 
     /** Whether a check is queued or scheduled. */
     private final AtomicBoolean pending = new AtomicBoolean();
@@ -35,7 +35,7 @@ final class CorruptFileMonitor {
     CorruptFileMonitor(
             CheckpointDirectories checkpoints,
             StateMachineWorkingDirectory working,
-            DiskStateMachineManager.MemberServices member) {
+            DiskStateMachineLifecycle.MemberServices member) {
         this.checkpoints = checkpoints;
         this.working = working;
         this.member = member;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.checkpoint;
 
 import dev.coracle.DiskStateMachine;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.state.StateMachineSnapshotter;
 import dev.coracle.node.Disk;
@@ -97,7 +97,7 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
             taken = new Taken(tree, tree.files(), copies);
         } catch (Throwable e) {
             failure = new IOException(
-                    "the state machine's checkpoint failed: " + ApplicationCodeGuard.describe(e)
+                    "the state machine's checkpoint failed: " + ApplicationCodeInvoker.describe(e)
                             + ". The log keeps all commands until a later one succeeds",
                     e);
         }
@@ -139,8 +139,8 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
                 working.warnOfCopies("the checkpoint has a copy of " + name);
             }
         }
-        CheckpointCopiedFileList.write(tree, copies);
-        copies.add(CheckpointCopiedFileList.NAME);
+        CopiedFilesManifest.write(tree, copies);
+        copies.add(CopiedFilesManifest.NAME);
         return copies;
     }
 

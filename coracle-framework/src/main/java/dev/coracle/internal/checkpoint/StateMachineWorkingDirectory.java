@@ -201,9 +201,9 @@ public final class StateMachineWorkingDirectory {
      */
     void fill(Checkpoint checkpoint, Predicate<String> neverChanges) throws IOException, StorageException {
         tree.createDirectories(checkpoint.list());
-        Set<String> copies = CheckpointCopiedFileList.read(checkpoint);
+        Set<String> copies = CopiedFilesManifest.read(checkpoint);
         for (CheckpointFileList.File file : checkpoint.list().files()) {
-            if (file.name().equals(CheckpointCopiedFileList.NAME)) {
+            if (file.name().equals(CopiedFilesManifest.NAME)) {
                 continue;
             }
             if (copies.contains(file.name()) || !neverChanges.test(file.name())) {
@@ -235,8 +235,8 @@ public final class StateMachineWorkingDirectory {
             bytes.transferTo(unpacker);
             unpacker.finish();
         }
-        if (has(CheckpointCopiedFileList.NAME)) {
-            disk.delete(tree.path(CheckpointCopiedFileList.NAME));
+        if (has(CopiedFilesManifest.NAME)) {
+            disk.delete(tree.path(CopiedFilesManifest.NAME));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Member;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
@@ -30,7 +30,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
     private record Place(long rootId, GroupMetadata row) {}
 
     private final ExpectedGroupDescriptor expected;
-    private final ClientClusterBinding cluster;
+    private final ClientClusterMembershipTracker cluster;
     private final MonitoredPeerRegistry peers;
     private final GroupLocationResolver lookups;
 
@@ -48,7 +48,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
 
     ClientGroupLocator(
             ExpectedGroupDescriptor expected,
-            ClientClusterBinding cluster,
+            ClientClusterMembershipTracker cluster,
             MonitoredPeerRegistry peers,
             GroupLocationResolver lookups,
             RequestRetryQueue parked) {
@@ -102,7 +102,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
     public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
         Place known = place;
         if (deleted) {
-            attempt.giveUp(ReplyCallbacks.refused(GroupNames.deleted(name())));
+            attempt.giveUp(ReplyCallbackFactory.refused(GroupNames.deleted(name())));
             return null;
         } else if (known == null || known.rootId != cluster.id()) {
             park(attempt, noLeaderReason);
@@ -156,7 +156,7 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
                 String conflict = expected.conflict(location);
                 if (conflict != null) {
                     place = null;
-                    failed(ReplyCallbacks.refused("it " + conflict));
+                    failed(ReplyCallbackFactory.refused("it " + conflict));
                     return;
                 }
                 Place before = place;
@@ -177,14 +177,14 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
                 Place earliest = first;
                 deleted = deleted || (earliest != null && earliest.rootId == cluster.id());
                 place = null;
-                stop(ReplyCallbacks.refused(deleted ? GroupNames.deleted(name()) : expected.absence()));
+                stop(ReplyCallbackFactory.refused(deleted ? GroupNames.deleted(name()) : expected.absence()));
             }
 
             @Override
             public void failed(Failure failure) {
                 noLeaderReason = failure.text();
                 if (failure.kind() != Failure.Kind.NO_LEADER) {
-                    stop(ReplyCallbacks.failure(failure.kind(), describe(failure.text())));
+                    stop(ReplyCallbackFactory.failure(failure.kind(), describe(failure.text())));
                 }
             }
 

@@ -1,7 +1,7 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.World;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.node.Failure;
@@ -68,14 +68,14 @@ final class ClientLeaderSearch {
         }
     }
 
-    private final ClientClusterBinding cluster;
+    private final ClientClusterMembershipTracker cluster;
     private final Goal goal;
     private final long repliesBefore;
     private final CompletableFuture<MembersReply> result = new CompletableFuture<>();
     private final Map<String, Throwable> failures = new LinkedHashMap<>();
     private final Map<String, MembersReply> replies = new LinkedHashMap<>();
 
-    private ClientLeaderSearch(ClientClusterBinding cluster, Goal goal) {
+    private ClientLeaderSearch(ClientClusterMembershipTracker cluster, Goal goal) {
         this.cluster = cluster;
         this.goal = goal;
         this.repliesBefore = cluster.replyCount();
@@ -87,7 +87,7 @@ final class ClientLeaderSearch {
      * @param suspects addresses that may be faulty; they are contacted last, in the given order
      */
     static ClientLeaderSearch begin(
-            ClientClusterBinding cluster, World.Worker worker, Goal goal, List<String> suspects) {
+            ClientClusterMembershipTracker cluster, World.Worker worker, Goal goal, List<String> suspects) {
         ClientLeaderSearch search = new ClientLeaderSearch(cluster, goal);
         List<String> order = cluster.addresses();
         order.sort(Comparator.comparing(cluster::hasPendingCall).thenComparingInt(suspects::indexOf));

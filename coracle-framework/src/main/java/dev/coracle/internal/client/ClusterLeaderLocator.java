@@ -1,8 +1,8 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.route.LeaderLocator;
@@ -30,7 +30,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
     /** The minimum time between two searches, however many requests are waiting. */
     private static final long SEARCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final ClientClusterBinding cluster;
+    private final ClientClusterMembershipTracker cluster;
     private final MonitoredPeerRegistry peers;
     private final Clock clock;
     private final World.Worker worker;
@@ -59,7 +59,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
     private long lastSearchNanos;
 
     ClusterLeaderLocator(
-            ClientClusterBinding cluster, MonitoredPeerRegistry peers, World.Worker worker, RequestRetryQueue parked) {
+            ClientClusterMembershipTracker cluster, MonitoredPeerRegistry peers, World.Worker worker, RequestRetryQueue parked) {
         this.cluster = cluster;
         this.peers = peers;
         this.worker = worker;
@@ -82,7 +82,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
             return found;
         }
         // Fail the attempt with NO_LEADER, which makes the request wait until a search finds the leader.
-        attempt.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, noLeaderReason));
+        attempt.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, noLeaderReason));
         requestSearch();
         return null;
     }
@@ -126,7 +126,7 @@ final class ClusterLeaderLocator implements LeaderLocator {
             if (error instanceof ClientLeaderSearch.NoReplyException failure) {
                 noLeaderReason = RpcClientUtils.text(failure);
                 if (failure.kind() != Failure.Kind.NO_LEADER) {
-                    parked.stopAll(ReplyCallbacks.failure(failure.kind(), noLeaderReason));
+                    parked.stopAll(ReplyCallbackFactory.failure(failure.kind(), noLeaderReason));
                 }
             } else if (error == null && reply.knowsLeader()) {
                 onLeaderFound(reply);

@@ -1,9 +1,9 @@
 package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader;
-import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.ReserveMemberIdTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
@@ -43,7 +43,7 @@ final class ClusterProbe {
             if (error == null) {
                 return GUESSED_ID;
             }
-            return WireErrorMessagePhrase.clusterIdIn(RpcClientUtils.text(error))
+            return ProtocolErrorPhrase.clusterIdIn(RpcClientUtils.text(error))
                     .orElseThrow(() -> new CompletionException(RpcClientUtils.cause(error)));
         });
     }
@@ -60,11 +60,11 @@ final class ClusterProbe {
         }
         // Give the member only a fifth of the timeout to reach its leader, which may be down. A long wait would delay
         // even clients that do not need the cluster's name.
-        byte[] request = LeaderTaskCodec.request(new ReserveIdTask("", address, 0), true, timeout.toNanos() / 5);
+        byte[] request = LeaderTaskCodec.request(new ReserveMemberIdTask("", address, 0), true, timeout.toNanos() / 5);
         return RpcClientUtils.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
                 .thenApply(RpcClientUtils.decoding(address, reply -> {
                     Failure refusal = LeaderTaskCodec.readFailure(new ByteReader(reply));
-                    return refusal == null ? "" : WireErrorMessagePhrase.clusterNameIn(refusal.text());
+                    return refusal == null ? "" : ProtocolErrorPhrase.clusterNameIn(refusal.text());
                 }))
                 .exceptionally(error -> "");
     }

@@ -3,8 +3,8 @@ package dev.coracle.internal.client;
 import dev.coracle.Caller;
 import dev.coracle.Member;
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.route.MonitoredPeer;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.rpc.CallKind;
@@ -67,7 +67,7 @@ final class GroupLocationResolver {
         void failed(Failure failure);
     }
 
-    private final ClientClusterBinding cluster;
+    private final ClientClusterMembershipTracker cluster;
     private final MonitoredPeerRegistry peers;
     private final Caller caller;
     private final Clock clock;
@@ -89,7 +89,7 @@ final class GroupLocationResolver {
     private final List<String> suspects = new ArrayList<>();
 
     GroupLocationResolver(
-            ClientClusterBinding cluster, MonitoredPeerRegistry peers, Caller caller, World.Worker worker) {
+            ClientClusterMembershipTracker cluster, MonitoredPeerRegistry peers, Caller caller, World.Worker worker) {
         this.cluster = cluster;
         this.peers = peers;
         this.caller = caller;
@@ -187,7 +187,7 @@ final class GroupLocationResolver {
             } else {
                 knowsAll = false;
                 lookup.failed(
-                        ReplyCallbacks.failure(
+                        ReplyCallbackFactory.failure(
                                 Failure.Kind.NO_LEADER,
                                 host.address()
                                         + " does not know it yet: it reaches no majority of the hosts, or they have not recorded the group"));
@@ -216,13 +216,13 @@ final class GroupLocationResolver {
     private static Failure failureOf(Throwable error) {
         String text = RpcClientUtils.text(error);
         if (error instanceof ClientLeaderSearch.NoReplyException search) {
-            return ReplyCallbacks.failure(search.kind(), text);
+            return ReplyCallbackFactory.failure(search.kind(), text);
         }
         // If the server does not know the LOCATE call, it is not a host but a standalone member of an older release.
         // Such a member accepts connections from any client, so the mistake cannot be detected earlier.
         return RpcClientUtils.isUnknownKind(CallKind.LOCATE, text)
-                ? ReplyCallbacks.refused(
+                ? ReplyCallbackFactory.refused(
                         "a single member listens there, not a RaftHost. Use a RaftClient (" + text + ")")
-                : ReplyCallbacks.failure(Failure.Kind.NO_LEADER, text);
+                : ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, text);
     }
 }

@@ -10,7 +10,7 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.request.CodecTaskQueue;
+import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestOrigin;
@@ -19,7 +19,7 @@ import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.route.RemoteRequestRouter;
-import dev.coracle.internal.route.RequestSenderContext;
+import dev.coracle.internal.route.RequestClockAndTimeouts;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.node.transport.ByteBudget;
@@ -114,7 +114,7 @@ public final class GroupRouteCache {
         }
     }
 
-    private final ClientRequestContext root;
+    private final ClientRequestRouteProvider root;
     private final RetryAndDeadlineScheduler timer;
     private final Duration timeout;
     private final @Nullable RequestObserver observer;
@@ -136,7 +136,7 @@ public final class GroupRouteCache {
      * @param root the client's shared request state, which includes the route to the hosts' root group
      */
     public GroupRouteCache(
-            ClientRequestContext root,
+            ClientRequestRouteProvider root,
             World.Worker worker,
             long maxPendingBytes,
             Duration timeout,
@@ -245,14 +245,14 @@ public final class GroupRouteCache {
     }
 
     private Group newGroup(ExpectedGroupDescriptor expected, long maxEntryBytes, RequestTraceFactory traces) {
-        RequestSenderContext sender = root.peers.sender;
+        RequestClockAndTimeouts sender = root.peers.sender;
         RequestRetryQueue parked = new RequestRetryQueue();
         ClientGroupLocator locator = new ClientGroupLocator(expected, root.cluster(), root.peers, root.lookups, parked);
         RemoteRequestRouter route = new RemoteRequestRouter(
                 sender,
                 locator,
                 parked,
-                ResultDecoder.in(new CodecTaskQueue(sender.codecs(), timer), sender.clock()),
+                ResultDecoder.in(new SerializationWorkQueue(sender.codecs(), timer), sender.clock()),
                 new RemoteRequestRouter.Limit(calls.open(RemoteRequestRouter.Limit.CALL_UNITS), expected.name()));
         PendingRequestTracker requests = new PendingRequestTracker(
                 new Origin(route, locator, root.callbacks),

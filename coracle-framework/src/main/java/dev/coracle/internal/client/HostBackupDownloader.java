@@ -10,7 +10,7 @@ import dev.coracle.internal.backup.HostBackupHeader;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;

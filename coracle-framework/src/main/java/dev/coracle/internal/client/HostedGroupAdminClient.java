@@ -5,12 +5,12 @@ import dev.coracle.Member;
 import dev.coracle.Verification;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.effects.leader.OutboxAdminClient;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
@@ -124,7 +124,7 @@ public final class HostedGroupAdminClient {
                             requests.route(),
                             new TransferLeadershipTask(group.on(host).id()),
                             deadlineNanos,
-                            ReplyCallbacks.of(
+                            ReplyCallbackFactory.of(
                                     done::complete,
                                     failure -> done.completeExceptionally(requests.exception(new Failure(
                                             failure.kind(),
@@ -200,7 +200,7 @@ public final class HostedGroupAdminClient {
     }
 
     private static <T> Reply<T> completing(CompletableFuture<T> future, PendingRequestTracker requests) {
-        return ReplyCallbacks.of(
+        return ReplyCallbackFactory.of(
                 future::complete, failure -> future.completeExceptionally(requests.exception(failure)));
     }
 

@@ -13,12 +13,12 @@ import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestOrigin;
@@ -77,7 +77,7 @@ public final class MemberAdminClient {
         }
     }
 
-    private final ClientClusterBinding cluster;
+    private final ClientClusterMembershipTracker cluster;
     private final Caller caller;
     private final World.Worker worker;
     private final RequestOrigin origin;
@@ -94,7 +94,7 @@ public final class MemberAdminClient {
     private volatile boolean closed;
 
     public MemberAdminClient(
-            ClientClusterBinding cluster, Caller caller, World.Worker worker, RequestOrigin origin, Duration timeout) {
+            ClientClusterMembershipTracker cluster, Caller caller, World.Worker worker, RequestOrigin origin, Duration timeout) {
         this.cluster = cluster;
         this.caller = caller;
         this.worker = worker;
@@ -213,7 +213,7 @@ public final class MemberAdminClient {
                 Duration.ofNanos(limitNanos),
                 () -> find().thenCompose(found -> {
                     CompletableFuture<Verification> result = new CompletableFuture<>();
-                    Reply<Verification> reply = ReplyCallbacks.of(
+                    Reply<Verification> reply = ReplyCallbackFactory.of(
                             result::complete, failure -> result.completeExceptionally(requests.exception(failure)));
                     new ClusterStateVerifier(requests, caller, null, found.clusterId(), deadlineNanos)
                             .run(found.list().members(), reply);
@@ -420,7 +420,7 @@ public final class MemberAdminClient {
      * the unreachable addresses.
      */
     CompletableFuture<MembersReply> find() {
-        boolean hasTime = timeout.compareTo(ClientClusterBinding.FIRST_CALL_TIMEOUT.multipliedBy(3)) >= 0;
+        boolean hasTime = timeout.compareTo(ClientClusterMembershipTracker.FIRST_CALL_TIMEOUT.multipliedBy(3)) >= 0;
         return search().exceptionallyCompose(
                         error -> (cluster.id() != 0 || hasTime) && failedWith(CallException.Kind.DEADLINE, error)
                                 ? search()

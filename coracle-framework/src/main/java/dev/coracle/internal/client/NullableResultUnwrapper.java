@@ -12,10 +12,10 @@ public final class NullableResultUnwrapper<R extends @Nullable Object>
         implements Codec.LenientForResults<R>, LenientResultDecoder.Delegating {
     private final Codec<R> plain;
     private final Codec<R> wrapped;
-    private final ClientClusterBinding cluster;
+    private final ClientClusterMembershipTracker cluster;
 
     @SuppressWarnings("NullAway") // R is nullable whenever the state machine can return null.
-    private NullableResultUnwrapper(Codec<R> plain, ClientClusterBinding cluster) {
+    private NullableResultUnwrapper(Codec<R> plain, ClientClusterMembershipTracker cluster) {
         this.plain = plain;
         this.wrapped = Codec.nullable(plain);
         this.cluster = cluster;
@@ -25,7 +25,7 @@ public final class NullableResultUnwrapper<R extends @Nullable Object>
      * Returns a codec that also decodes results that the members have wrapped with {@link Codec#nullable}. Only a
      * {@code Codec.Plain} is adapted. Any other codec is returned unchanged, because it may remove the wrapping itself.
      */
-    public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClientClusterBinding cluster) {
+    public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClientClusterMembershipTracker cluster) {
         return results instanceof Codec.Plain ? new NullableResultUnwrapper<>(results, cluster) : results;
     }
 

@@ -8,7 +8,7 @@ import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.backup.GroupBackupFormat;
 import dev.coracle.internal.backup.PostRestoreRevisionEntryBuilder;
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.backup.RestoredGroupBootstrap;
+import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.backup.SnapshotDownloadStream;
 import dev.coracle.internal.base.MemberIds;
@@ -19,13 +19,13 @@ import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.GroupLocations;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.EntryId;
@@ -63,8 +63,8 @@ public final class OnlineRestoreClient {
     private final Map<Long, List<Long>> keys = new TreeMap<>();
 
     private final List<LastEvent> lastEvents = new ArrayList<>();
-    private final RestoreTermChooser terms;
-    private final ReplacedReplicaWaiter replaced;
+    private final RestoredGroupFirstTermSelector terms;
+    private final OldReplicaShutdownWaiter replaced;
     private long renewedNanos;
 
     /** Prepares a restore by fetching the list of hosts. */
@@ -73,8 +73,8 @@ public final class OnlineRestoreClient {
         this.root = root;
         this.world = world;
         hosts = await(calls.run(calls.timeout(), calls::find));
-        terms = new RestoreTermChooser(calls, hosts, world);
-        replaced = new ReplacedReplicaWaiter(calls, hosts);
+        terms = new RestoredGroupFirstTermSelector(calls, hosts, world);
+        replaced = new OldReplicaShutdownWaiter(calls, hosts);
         renewedNanos = world.clock().nanoTime();
     }
 
@@ -125,7 +125,7 @@ public final class OnlineRestoreClient {
                 // The backup uses a newer data format (format level). Make the cluster require that level before the
                 // groups are activated, because any host may later get a replica and must then be able to read the
                 // data.
-                await(root.sendVoid(RequireVersionTask.ofOperator(required.level(), 0))
+                await(root.sendVoid(RaiseMinimumVersionTask.ofOperator(required.level(), 0))
                         .thenApply(done -> true));
             }
             replaced.find(plan.foundings(), terms::hasAnswered);
@@ -208,7 +208,7 @@ public final class OnlineRestoreClient {
                 .findFirst()
                 .orElseThrow()
                 .traits();
-        RestoredLogSender sender = new RestoredLogSender(founding, request -> {
+        RestoreLogUploader sender = new RestoreLogUploader(founding, request -> {
             renewIfDue();
             call(founding.host(), request);
             List<Long> begun = keys.computeIfAbsent(founding.host(), host -> new ArrayList<>());
@@ -217,8 +217,8 @@ public final class OnlineRestoreClient {
             }
         });
         PostRestoreRevisionEntryBuilder small = PostRestoreRevisionEntryBuilder.ifWanted(revisions, traits);
-        RestoredGroupBootstrap group =
-                new RestoredGroupBootstrap(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
+        RestoredGroupLogWriter group =
+                new RestoredGroupLogWriter(founding.memberId(), small == null ? sender : small.beforeEntries(sender));
         RestoredLogSummary restored =
                 group.fill(reader, founding.group(), traits, small == null ? sender : small.beforeSnapshot(sender));
         if (restored.required().level() > CompatibilityVersion.LEVEL) {

@@ -6,7 +6,7 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.effects.GapReport;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.client.ClientClusterBinding.MembersReply;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
 import dev.coracle.internal.effects.leader.OutboxAndTimerReportCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RecoverGroupResponse;

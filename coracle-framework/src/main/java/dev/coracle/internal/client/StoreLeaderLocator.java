@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Locates the leader for a store's client. Delegates to one of two locators, depending on whether the cluster consists
  * of standalone members or of hosts.
  */
-record StoreLeaderLocator(ClientClusterBinding cluster, LeaderLocator members, LeaderLocator group)
+record StoreLeaderLocator(ClientClusterMembershipTracker cluster, LeaderLocator members, LeaderLocator group)
         implements LeaderLocator {
     /**
      * Describes the Raft group that runs the store in a cluster of multi-group hosts. The group's name, type and

@@ -2,7 +2,7 @@ package dev.coracle.internal.client;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class StoreRpcCaller implements Caller {
     private final Caller members;
     private final Supplier<Caller> newHostCaller;
-    private volatile @Nullable ClientClusterBinding cluster;
+    private volatile @Nullable ClientClusterMembershipTracker cluster;
 
     /**
      * The caller for hosts, which is opened when a host first responds. Written only while holding the lock on
@@ -46,7 +46,7 @@ public final class StoreRpcCaller implements Caller {
      * Sets the object that records which cluster the client has found. Once a cluster is found, that object tells
      * whether to call standalone members or hosts.
      */
-    void follow(ClientClusterBinding binding) {
+    void follow(ClientClusterMembershipTracker binding) {
         cluster = binding;
     }
 
@@ -67,14 +67,14 @@ public final class StoreRpcCaller implements Caller {
     }
 
     private CompletableFuture<byte[]> send(Function<Caller, CompletableFuture<byte[]>> call) {
-        ClientClusterBinding binding = cluster;
+        ClientClusterMembershipTracker binding = cluster;
         MemberList known = binding == null ? null : binding.members();
         if (known != null && !known.members().isEmpty()) {
             return call.apply(known.kind().equals(ApplicationKindCompatibility.HOST) ? hosts() : members);
         }
         return call.apply(members)
                 .exceptionallyCompose(error -> RpcClientUtils.isOtherCluster(error)
-                                && WireErrorMessagePhrase.OTHER_KIND.isIn(
+                                && ProtocolErrorPhrase.OTHER_KIND.isIn(
                                         RpcClientUtils.text(error),
                                         ApplicationKindCompatibility.describe(ApplicationKindCompatibility.HOST))
                         ? call.apply(hosts())

@@ -1,7 +1,7 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.SessionId;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -46,6 +46,6 @@ public record CloseSessionTask(SessionId session) implements LeaderTaskWithoutRe
             return;
         }
         byte[] command = new EntryEnvelope.CloseSession(session).encode();
-        local.node().propose(command, deadlineNanos, ReplyCallbacks.withoutResult(reply));
+        local.node().propose(command, deadlineNanos, ReplyCallbackFactory.withoutResult(reply));
     }
 }

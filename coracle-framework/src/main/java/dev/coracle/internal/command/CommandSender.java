@@ -7,7 +7,7 @@ import dev.coracle.RequestObserver;
 import dev.coracle.SessionId;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.Once;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Encodes and checks the application's commands and queries, and sends them to the leader. Thread-safe. */
 public final class CommandSender<C, R extends @Nullable Object> {
-    private static final Failure WINDOW_FULL = ReplyCallbacks.failure(
+    private static final Failure WINDOW_FULL = ReplyCallbackFactory.failure(
             Failure.Kind.OVERLOADED,
             "the session's window is full: its oldest pending command is " + ClientSessionTable.WINDOW
                     + " sequence numbers behind");
@@ -79,7 +79,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
     }
 
     public CompletableFuture<Applied<R>> proposeWithIndex(C command, Duration timeout) {
-        return send(command, timeout, (data, needed) -> new ProposeWithIndexTask<>(data, needed, options.results));
+        return send(command, timeout, (data, needed) -> new ProposeReturningLogIndexTask<>(data, needed, options.results));
     }
 
     /**
@@ -122,7 +122,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         byte[] bytes = options.format.commandCodec(options.commands).encode(command);
         Failure refusal = refusal(command, bytes);
         if (refusal == null && !(options.format instanceof CoracleLogFormat)) {
-            refusal = ReplyCallbacks.refused(
+            refusal = ReplyCallbackFactory.refused(
                     "key: a cluster of raft-rs's dialect has none; propose the command without it");
         } else if (refusal == null && bytes.length + key.length > Math.max(options.maxEntryBytes, Once.MAX_BYTES * 2)) {
             refusal = tooLarge("command and key", bytes.length + key.length);
@@ -178,7 +178,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         RequestPromise<T> promise = requests.newPromise();
         PendingRequestTracker.Request<T> pending = requests.newCall(promise, bytes.length, reads, request);
         if (pending.tryAdmit()) {
-            new ResultMappingCall<>(
+            new StateMachineResponseMapper<>(
                             requests.route(),
                             taskOf(bytes, mode),
                             fallbackOf(request, mode),
@@ -212,12 +212,12 @@ public final class CommandSender<C, R extends @Nullable Object> {
             options.check.accept(command);
             return null;
         } catch (CommandRefusedException e) {
-            return ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+            return ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
         }
     }
 
     private Failure tooLarge(String what, int bytes) {
-        return ReplyCallbacks.failure(
+        return ReplyCallbackFactory.failure(
                 Failure.Kind.TOO_LARGE,
                 what + ": " + bytes + " bytes, must not exceed " + options.name.apply("maxEntryBytes") + " "
                         + options.maxEntryBytes);
@@ -231,7 +231,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
         PendingRequestTracker.Request<T> pending = requests.newCommand(promise, 0);
         if (pending.tryAdmit()) {
             Reply<SessionId> opened =
-                    ReplyCallbacks.onDone(pending, id -> pending.done(handle.apply(SessionSequenceWindow.opened(id))));
+                    ReplyCallbackFactory.onDone(pending, id -> pending.done(handle.apply(SessionSequenceWindow.opened(id))));
             new RetryingRequest<>(
                             requests.route(),
                             new OpenSessionTask(options.nonces.get()),
@@ -289,7 +289,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 pending.fail(requests.exception(failure, window.mayBeUsed(numbered.sequence())));
             }
         };
-        LeaderTask<R> proposal = new SessionProposeTask<>(numbered.encode(), needed, options.results);
+        LeaderTask<R> proposal = new ProposeInSessionTask<>(numbered.encode(), needed, options.results);
         gate.pass(
                 needed.version(),
                 deadlineNanos,

@@ -1,7 +1,7 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
@@ -9,7 +9,7 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command that has an idempotency key. */
-public final class IdempotentProposeTask<R extends @Nullable Object> extends CommandTask<R> {
+public final class IdempotentProposeTask<R extends @Nullable Object> extends ReplicateCommandTask<R> {
     /**
      * Creates a task that proposes an encoded command.
      *
@@ -37,6 +37,6 @@ public final class IdempotentProposeTask<R extends @Nullable Object> extends Com
 
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
-        local.propose(data, needed, deadlineNanos, ReplyCallbacks.onDone(reply, outcome -> complete(outcome, reply)));
+        local.propose(data, needed, deadlineNanos, ReplyCallbackFactory.onDone(reply, outcome -> complete(outcome, reply)));
     }
 }

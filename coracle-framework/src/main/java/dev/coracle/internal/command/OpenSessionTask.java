@@ -1,7 +1,7 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.SessionId;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -55,7 +55,7 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
             return;
         }
         if (local.replica().hasOlderMembers()) {
-            reply.failed(ReplyCallbacks.refused(NO_SESSIONS_YET));
+            reply.failed(ReplyCallbackFactory.refused(NO_SESSIONS_YET));
             return;
         }
         byte[] command = new EntryEnvelope.OpenSession(nonce).encode();
@@ -63,7 +63,7 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
                 .propose(
                         command,
                         deadlineNanos,
-                        ReplyCallbacks.onDone(reply, id -> reply.done((SessionId) Objects.requireNonNull(id))));
+                        ReplyCallbackFactory.onDone(reply, id -> reply.done((SessionId) Objects.requireNonNull(id))));
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.settings.CommandAppendPreconditions;
@@ -9,7 +9,7 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /** Replicates a command. */
-public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R> {
+public final class ProposeTask<R extends @Nullable Object> extends ReplicateCommandTask<R> {
     /** Creates the task for a command that requires no particular cluster version. */
     public ProposeTask(byte[] data, Codec<R> results) {
         this(data, CommandAppendPreconditions.USUAL, results);
@@ -51,7 +51,7 @@ public final class ProposeTask<R extends @Nullable Object> extends CommandTask<R
     public static boolean refusesEmpty(byte[] data, Reply<?> reply) {
         if (data.length == 0) {
             reply.failed(
-                    ReplyCallbacks.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));
+                    ReplyCallbackFactory.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));
         }
         return data.length == 0;
     }

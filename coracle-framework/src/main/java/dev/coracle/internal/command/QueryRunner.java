@@ -7,12 +7,12 @@ import dev.coracle.QueryableStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.SchemaRecordingStateMachine;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.future.CallbackDispatcher;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LongPollResponseCallback;
 import dev.coracle.internal.rpc.MemberList;
@@ -54,7 +54,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private final StateMachine<C, R> machine;
     private final Codec<C> commands;
     private final LeaderRequestRouter route;
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final long hangNanos;
 
     /** The query that is running on the applier thread, or null. */
@@ -96,7 +96,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
             StateMachine<C, R> machine,
             Codec<C> commands,
             LeaderRequestRouter route,
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             long electionNanos) {
         this.machine = machine;
         this.commands = commands;
@@ -119,7 +119,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
                 reply.failed(new Failure(
                         Failure.Kind.NOT_LEADER, node.leader(), "leadership was lost before the query began"));
             } else if (machine instanceof SchemaRecordingStateMachine recording && !recording.servesQueries()) {
-                reply.failed(ReplyCallbacks.failure(
+                reply.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.NO_LEADER, "the leader has not recorded the application's schemas; see its log"));
             } else {
                 answer(query, Math.max(0, deadlineNanos - nowNanos), deadlineNanos, reply);
@@ -168,12 +168,12 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private void answer(byte[] query, long leftNanos, long deadlineNanos, Reply<R> reply) {
         CompletableFuture<R> answer;
         try {
-            answer = ApplicationCodeGuard.call(
+            answer = ApplicationCodeInvoker.call(
                     bytes -> machine instanceof DecidingStateMachine
                             ? CallbackDispatcher.withoutWaits(() -> ask(bytes, leftNanos))
                             : ask(bytes, leftNanos),
                     query);
-        } catch (ApplicationCodeGuard.FailedException e) {
+        } catch (ApplicationCodeInvoker.FailedException e) {
             fail(reply, e.thrown(), false);
             return;
         }
@@ -215,21 +215,21 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         if (cause instanceof DiskStateMachine.StorageFailedException) {
             // Reply before stopping the node, so that the client learns that it may retry at another member.
             String text = "a query could not read the state: " + cause.getMessage();
-            reply.failed(ReplyCallbacks.failure(Failure.Kind.STOPPED, text));
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.STOPPED, text));
             node.fail(new StorageException(text, cause));
         } else if (cause instanceof DecidingStateMachine.DeferredQueryException) {
-            reply.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, String.valueOf(cause.getMessage())));
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, String.valueOf(cause.getMessage())));
         } else if (isOver) {
             // The deadline has passed or the member has stopped, which is probably why the state machine failed the
             // query. So report a timeout or shutdown, not a refusal.
             reply.failed(notAnswered());
         } else {
-            reply.failed(ReplyCallbacks.failure(
+            reply.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.COMMAND_REFUSED,
                     cause instanceof CommandRefusedException refusal
                             ? refusal.getMessage()
-                            : WireErrorMessagePhrase.HARMFUL_QUERY.words() + "threw: "
-                                    + ApplicationCodeGuard.describe(cause)));
+                            : ProtocolErrorPhrase.HARMFUL_QUERY.words() + "threw: "
+                                    + ApplicationCodeInvoker.describe(cause)));
         }
     }
 
@@ -254,7 +254,7 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private Failure notAnswered() {
         return route.hasStopped()
                 ? route.notRunning()
-                : ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "the state machine did not answer in time");
+                : ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the state machine did not answer in time");
     }
 
     private void scheduleCheck() {

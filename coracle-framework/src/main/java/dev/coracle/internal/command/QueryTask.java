@@ -1,8 +1,8 @@
 package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskContext;
@@ -28,9 +28,9 @@ public record QueryTask<R extends @Nullable Object>(
      * leader.
      */
     public static Failure notRepeated(String harm) {
-        return ReplyCallbacks.failure(
+        return ReplyCallbackFactory.failure(
                 Failure.Kind.COMMAND_REFUSED,
-                WireErrorMessagePhrase.HARMFUL_QUERY.words() + harm
+                ProtocolErrorPhrase.HARMFUL_QUERY.words() + harm
                         + ", so it is not repeated at another member. Make it quick, or answer it on"
                         + " another thread with queryAsync");
     }
@@ -82,6 +82,6 @@ public record QueryTask<R extends @Nullable Object>(
         local.node()
                 .read(
                         deadlineNanos,
-                        ReplyCallbacks.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply)));
+                        ReplyCallbackFactory.onDone(reply, index -> machine.run(query, term, deadlineNanos, reply)));
     }
 }

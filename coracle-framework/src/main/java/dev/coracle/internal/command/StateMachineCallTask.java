@@ -2,7 +2,7 @@ package dev.coracle.internal.command;
 
 import dev.coracle.Codec;
 import dev.coracle.effects.DecidingStateMachine.Mode;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
@@ -64,7 +64,7 @@ public record StateMachineCallTask<R extends @Nullable Object>(
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
         if (receiver == null) {
             reply.failed(
-                    ReplyCallbacks.refused(
+                    ReplyCallbackFactory.refused(
                             "the group takes no calls, since its machine is no DecidingStateMachine; propose a command instead"));
         } else {
             receiver.submit(this, deadlineNanos, reply);

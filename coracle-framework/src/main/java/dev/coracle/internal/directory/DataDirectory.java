@@ -40,7 +40,7 @@ public final class DataDirectory implements AutoCloseable {
     /** The directory's file locks. Guarded by {@code this}. */
     private final @Nullable DirectoryLocks locks;
 
-    private final NodeStartRecorder starts;
+    private final NodeStartHistoryWriter starts;
 
     /**
      * The contents of the cluster file, or null if there is none. Written while holding {@code this}. Volatile, so that
@@ -49,43 +49,43 @@ public final class DataDirectory implements AutoCloseable {
     private volatile @Nullable ClusterIdentityFile file;
 
     /** The marker file that exists while this member is a learner that has asked to be promoted to a voter. */
-    private final MarkerFile awaitsVote;
+    private final PersistentFlagFile awaitsVote;
 
     /**
      * The marker file that a newly joined host keeps while it waits for the cluster to replace the replicas of lost
      * hosts. The file is deleted when all those replicas have been replaced.
      */
-    private final MarkerFile awaitsCopies;
+    private final PersistentFlagFile awaitsCopies;
 
     /**
      * The marker file that exists if this node bootstrapped its cluster alone. It is created before the cluster file.
      * If an existing cluster later makes this node stop, the marker also stores that cluster's ID; see
      * {@link #stoppedBy}.
      */
-    private final MarkerFile founder;
+    private final PersistentFlagFile founder;
 
     /**
      * The marker file that exists during a restore, and shows that the directory's incomplete data may be deleted. It
      * is created before the restore's first write, and removed after the cluster file is written.
      */
-    private final MarkerFile restoring;
+    private final PersistentFlagFile restoring;
 
     /**
      * The marker file that lists the IDs of the other members that are known to support only the first version of
      * Coracle's data format (format level 1).
      */
-    private final MarkerFile firstLevel;
+    private final PersistentFlagFile firstLevel;
 
     /**
      * The marker file that exists while an empty directory waits to bootstrap or join a cluster. Its value is returned
      * by {@link #promisedIncarnation}.
      */
-    private final MarkerFile waiting;
+    private final PersistentFlagFile waiting;
 
     /**
      * The marker that records the last backup. Its value is the cluster ID, a hyphen, and {@link #lastBackupMillis}.
      */
-    private final MarkerFile lastBackup;
+    private final PersistentFlagFile lastBackup;
 
     /** Whether the directory has been closed. Guarded by {@code this}. */
     private boolean closed;
@@ -108,15 +108,15 @@ public final class DataDirectory implements AutoCloseable {
         this.logName = logName;
         this.parts = parts;
         this.locks = locks;
-        starts = new NodeStartRecorder(disk, path);
+        starts = new NodeStartHistoryWriter(disk, path);
         this.file = file;
-        awaitsVote = new MarkerFile(disk, path, "awaits-vote");
-        awaitsCopies = new MarkerFile(disk, path, "awaits-copies");
-        founder = new MarkerFile(disk, path, "founder");
-        restoring = new MarkerFile(disk, path, "restoring");
-        firstLevel = new MarkerFile(disk, path, "level-1");
-        waiting = new MarkerFile(disk, path, "waiting");
-        lastBackup = new MarkerFile(disk, path, "last-backup");
+        awaitsVote = new PersistentFlagFile(disk, path, "awaits-vote");
+        awaitsCopies = new PersistentFlagFile(disk, path, "awaits-copies");
+        founder = new PersistentFlagFile(disk, path, "founder");
+        restoring = new PersistentFlagFile(disk, path, "restoring");
+        firstLevel = new PersistentFlagFile(disk, path, "level-1");
+        waiting = new PersistentFlagFile(disk, path, "waiting");
+        lastBackup = new PersistentFlagFile(disk, path, "last-backup");
     }
 
     /** Creates an instance for an in-memory node, which has no files. */

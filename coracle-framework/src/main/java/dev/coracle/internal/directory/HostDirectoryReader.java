@@ -77,7 +77,7 @@ public final class HostDirectoryReader {
                 catalogue.restore(data);
             }
         }
-        ConfigurationReplayer members = new ConfigurationReplayer(
+        MembershipLogReplayer members = new MembershipLogReplayer(
                 root.snapshot(), ConfState.EMPTY, CoracleLogFormat.INSTANCE.changes(), warning -> {});
         catalogue.follow(members.state());
         root.entries().read(root.snapshot().index() + 1, root.lastIndex(), entry -> {

@@ -1,7 +1,7 @@
 package dev.coracle.internal.future;
 
 import dev.coracle.World;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.node.transport.Burst;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -223,8 +223,8 @@ public final class CallbackDispatcher implements Executor {
             return;
         }
         try {
-            ApplicationCodeGuard.run(application::execute, callback);
-        } catch (ApplicationCodeGuard.FailedException rejected) {
+            ApplicationCodeInvoker.run(application::execute, callback);
+        } catch (ApplicationCodeInvoker.FailedException rejected) {
             callback.run();
         }
     }

@@ -8,7 +8,7 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.effects.leader.OutboxAndTimerReportCodec;
-import dev.coracle.internal.hosts.admin.GroupAdminServices;
+import dev.coracle.internal.hosts.admin.GroupAdminOperations;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ReceiverIdCheck;
 import dev.coracle.internal.rpc.RecoverGroupResponse;
@@ -18,10 +18,10 @@ import dev.coracle.transport.grpc.CallHandler.Responder;
 import java.util.concurrent.TimeUnit;
 
 /** Handles the calls that create, delete, repair, recover and restore groups. */
-record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
+record GroupAdminCallHandler(long host, GroupAdminOperations admin, Clock clock) {
     private static final long MAX_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    void addTo(HostCallDispatcher table) {
+    void addTo(HostRpcDispatcher table) {
         table.on(CallKind.CREATE_GROUP, this::create);
         table.on(CallKind.DELETE_GROUP, this::delete);
         table.on(CallKind.RECOVER_GROUP, this::recover);
@@ -33,16 +33,16 @@ record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
 
     private void create(ByteReader in, Responder responder) throws MalformedException {
         admin.creator()
-                .create(in.text("group"), in.text("type"), deadline(in), HostCallDispatcher.confirming(responder));
+                .create(in.text("group"), in.text("type"), deadline(in), HostRpcDispatcher.confirming(responder));
     }
 
     private void delete(ByteReader in, Responder responder) throws MalformedException {
-        Reply<DeletionReport> reply = HostCallDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
+        Reply<DeletionReport> reply = HostRpcDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
         admin.deleter().delete(in.text("group"), deadline(in), reply);
     }
 
     private void findGaps(ByteReader in, Responder responder) throws MalformedException {
-        Reply<GapReport> reply = HostCallDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
+        Reply<GapReport> reply = HostRpcDispatcher.answering(responder, OutboxAndTimerReportCodec::encode);
         admin.gaps().find(in.bool("accepts"), deadline(in), reply);
     }
 
@@ -52,14 +52,14 @@ record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
                         in.text("group"),
                         in.bool("dryRun"),
                         deadline(in),
-                        HostCallDispatcher.answering(responder, RecoverGroupResponse::encode));
+                        HostRpcDispatcher.answering(responder, RecoverGroupResponse::encode));
     }
 
     private void repair(ByteReader in, Responder responder) throws MalformedException {
         String group = in.text("group");
         long deadlineNanos = deadline(in);
         if (ReceiverIdCheck.accepts(in, host, responder)) {
-            admin.repair().repair(group, deadlineNanos, HostCallDispatcher.confirming(responder));
+            admin.repair().repair(group, deadlineNanos, HostRpcDispatcher.confirming(responder));
         }
     }
 
@@ -75,7 +75,7 @@ record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
 
     private void restore(ByteReader in, Responder responder) throws MalformedException {
         RestoreStep step = RestoreStep.read(in);
-        Reply<VoidResult> done = HostCallDispatcher.confirming(responder);
+        Reply<VoidResult> done = HostRpcDispatcher.confirming(responder);
         if (!ReceiverIdCheck.accepts(in, host, responder)) {
             return;
         }
@@ -85,7 +85,7 @@ record GroupAdminCallHandler(long host, GroupAdminServices admin, Clock clock) {
                         .plan(
                                 RestoreStep.Request.read(in),
                                 deadline(in),
-                                HostCallDispatcher.answering(responder, GroupCatalogueCommand.CODEC::encode));
+                                HostRpcDispatcher.answering(responder, GroupCatalogueCommand.CODEC::encode));
             } else if (step == RestoreStep.TERMS) {
                 responder.answer(admin.survivors().terms());
             } else if (step != RestoreStep.COMMIT) {

@@ -4,14 +4,14 @@ import dev.coracle.internal.backup.BackupSender;
 import dev.coracle.internal.backup.ConsistentBackupRequest;
 import dev.coracle.internal.backup.ConsistentBackupSender;
 import dev.coracle.internal.backup.GroupCatalogueResponse;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Clock;
@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Handles the calls with which clients read the catalogue and back up a host's groups. */
 record GroupBackupCallHandler(
-        RaftNodeHolder root,
+        DeferredRaftNodeReference root,
         GroupCatalogue catalogue,
         ReplicaSet replicas,
         BackupSender sender,
@@ -30,7 +30,7 @@ record GroupBackupCallHandler(
         Clock clock) {
     private static final long MAX_READ_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    void addTo(HostCallDispatcher table) {
+    void addTo(HostRpcDispatcher table) {
         table.on(
                 CallKind.BACKUP,
                 (in, responder) -> responder.refuse(
@@ -44,7 +44,7 @@ record GroupBackupCallHandler(
     private void cut(ByteReader in, Responder responder) throws MalformedException {
         cuts.handle(
                 ConsistentBackupRequest.decode(in.rest()),
-                ReplyCallbacks.of(responder::answer, failure -> responder.refuse(failure.text())));
+                ReplyCallbackFactory.of(responder::answer, failure -> responder.refuse(failure.text())));
     }
 
     /**
@@ -67,7 +67,7 @@ record GroupBackupCallHandler(
         }
         node.read(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, MAX_READ_NANOS)),
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         index -> responder.answer(new GroupCatalogueResponse(catalogue.state(), needsCut).encode()),
                         failure -> responder.refuse(failure.text())));
     }

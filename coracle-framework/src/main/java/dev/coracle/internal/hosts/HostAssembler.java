@@ -13,10 +13,10 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.hosts.admin.GroupAdminServices;
+import dev.coracle.internal.hosts.admin.GroupAdminOperations;
 import dev.coracle.internal.hosts.replicas.HeapGauge;
 import dev.coracle.internal.hosts.replicas.HostHealth;
-import dev.coracle.internal.hosts.replicas.HostPlacementInfoProvider;
+import dev.coracle.internal.hosts.replicas.HostZoneAndCapacityReporter;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.ReplicaFactory;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
@@ -26,10 +26,10 @@ import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.hosts.root.RootGroupMembershipPolicy;
-import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.process.HostStartupExtension;
@@ -38,7 +38,7 @@ import dev.coracle.internal.settings.HostResourceBudgets;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.HostedGroupsStatus;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler;
@@ -85,7 +85,7 @@ final class HostAssembler implements HostStartupExtension {
     record Parts(
             GroupMemberAssembler<?, ?, ?> root,
             MemberThreadsAndListeners resources,
-            LateBoundNetwork network,
+            DeferredNetworkReference network,
             ReplicaPlacementCoordinator placement,
             ReplicaSet replicas,
             ReplicaStatusCollector reports,
@@ -93,7 +93,7 @@ final class HostAssembler implements HostStartupExtension {
 
             BackupSender backups,
             ConsistentBackupSender cuts,
-            GroupAdminServices admin,
+            GroupAdminOperations admin,
             boolean joins) {}
 
     HostAssembler(
@@ -170,12 +170,12 @@ final class HostAssembler implements HostStartupExtension {
             GroupMemberAssembler<?, ?, ?> root,
             MemberThreadsAndListeners resources,
             DataDirectory directory,
-            LateBoundNetwork network)
+            DeferredNetworkReference network)
             throws StartException, StorageException {
         HostWideReplicaStorage files = new HostWideReplicaStorage(
                 world.disk(), directory, storage, declared.checkShapes(world.disk(), directory));
         HeapGauge heap = new HeapGauge(world.threads());
-        HostPlacementInfoProvider profile = new HostPlacementInfoProvider(
+        HostZoneAndCapacityReporter profile = new HostZoneAndCapacityReporter(
                 root.node().id(),
                 settings.zone,
                 settings.leaderZone,
@@ -243,7 +243,7 @@ final class HostAssembler implements HostStartupExtension {
                 new BackupSender(root.backups(), world.clock(), resources.backupWorker),
                 new ConsistentBackupSender(
                         replicas::cutSource, placement.editor().hold(), resources.timing, resources.backupWorker),
-                GroupAdminServices.of(
+                GroupAdminOperations.of(
                         root.node(),
                         file.clusterId(),
                         placement.editor(),
@@ -260,9 +260,9 @@ final class HostAssembler implements HostStartupExtension {
     @Override
     public CallHandler calls(CallHandler root) {
         Parts host = parts();
-        RaftNodeHolder node = host.root().node();
-        HostCallDispatcher table = new HostCallDispatcher(root);
-        new HostCallHandler(
+        DeferredRaftNodeReference node = host.root().node();
+        HostRpcDispatcher table = new HostRpcDispatcher(root);
+        new ReplicaManagementRpcHandler(
                         catalogue::state,
                         node,
                         host.root().view(),
@@ -324,7 +324,7 @@ final class HostAssembler implements HostStartupExtension {
         try {
             StopReason reason =
                     Objects.requireNonNull(parts().resources().lifecycle.stopReason());
-            BlockingWaits.uninterruptibly(
+            BlockingWaitUtils.uninterruptibly(
                     world.threads(),
                     parts().replicas()
                             .close(new StopReason(

@@ -7,18 +7,18 @@ import dev.coracle.PlacementStatus;
 import dev.coracle.StartException;
 import dev.coracle.StopCheck;
 import dev.coracle.World;
-import dev.coracle.internal.application.GuardedStorageObserver;
+import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
 import dev.coracle.internal.backup.BackupGroupFilter;
 import dev.coracle.internal.backup.ConsistentBackup;
 import dev.coracle.internal.backup.ConsistentBackupSender;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.hosts.admin.GroupAdminServices;
+import dev.coracle.internal.hosts.admin.GroupAdminOperations;
 import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
@@ -34,7 +34,7 @@ import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.MemberStatusRpc;
 import dev.coracle.internal.status.SafeStopEvaluator;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
@@ -62,7 +62,7 @@ public final class RunningHost {
     private final ReplicaSet replicas;
     private final ReplicaStatusCollector reports;
     private final ConsistentBackupSender cuts;
-    private final GroupAdminServices admin;
+    private final GroupAdminOperations admin;
     private final World.Threads threads;
 
     private RunningHost(HostAssembler.Parts parts, World.Threads threads) {
@@ -98,7 +98,7 @@ public final class RunningHost {
         settings.budgets = budgets.forGroup(HostStorage.ROOT);
         MemberConfiguration<GroupCatalogueCommand, String, GroupCatalogue> ofRoot = settings.copy();
         ofRoot.skippedEntries = List.of();
-        if (ofRoot.storageObserver instanceof GuardedStorageObserver observer) {
+        if (ofRoot.storageObserver instanceof ExceptionCatchingStorageObserver observer) {
             ofRoot.storageObserver = observer.forRootGroup();
         }
         HostAssembler hosting =
@@ -160,7 +160,7 @@ public final class RunningHost {
     }
 
     private void await(CompletableFuture<?> step) throws StartException, StorageException {
-        BlockingWaits.duringStart(threads, CompletableFuture.anyOf(step, resources.lifecycle.stopped()));
+        BlockingWaitUtils.duringStart(threads, CompletableFuture.anyOf(step, resources.lifecycle.stopped()));
         RaftNodeStarter.requireRunning(resources.lifecycle);
     }
 
@@ -179,7 +179,7 @@ public final class RunningHost {
         return replicas;
     }
 
-    public GroupAdminServices admin() {
+    public GroupAdminOperations admin() {
         return admin;
     }
 
@@ -215,10 +215,10 @@ public final class RunningHost {
                     } else if (outcome.isDone()) {
                         outcome.join()
                                 .ifPresentOrElse(
-                                        reason -> reply.failed(ReplyCallbacks.refused(reason)),
+                                        reason -> reply.failed(ReplyCallbackFactory.refused(reason)),
                                         () -> reply.done(VoidResult.DONE));
                     } else {
-                        reply.failed(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
+                        reply.failed(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
                     }
                 });
     }
@@ -237,7 +237,7 @@ public final class RunningHost {
         } else if (leftNanos <= 0) {
             String text = Stream.concat(missing.stream(), placement.warnings().stream())
                     .collect(Collectors.joining("; "));
-            reply.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, text));
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, text));
         } else {
             resources.timer.schedule(
                     () -> awaitLeaders(deadlineNanos, reply),
@@ -261,7 +261,7 @@ public final class RunningHost {
     public CompletableFuture<StopCheck> canStop(long id) {
         RequestPromise<StopCheck> promise = root.callbacks().newUnguardedPromise();
         Reply<StopCheck> reply = root.requests().newRequest(promise, 0);
-        root.reports().collect(resources.timing.requestDeadlineNanos(), ReplyCallbacks.onDone(reply, hosts -> {
+        root.reports().collect(resources.timing.requestDeadlineNanos(), ReplyCallbackFactory.onDone(reply, hosts -> {
             var unused = SafeStopEvaluator.ofHost(
                             id, hosts, host -> groupsOf(host, root.requests().timeout()))
                     .thenAccept(reply::done);
@@ -324,7 +324,7 @@ public final class RunningHost {
 
     /** Hands over the leadership of all groups concurrently, stops the host, and waits until it is down. */
     public void close() {
-        BlockingWaits.uninterruptibly(
+        BlockingWaitUtils.uninterruptibly(
                 threads, CompletableFuture.allOf(root.leadership().handOver(), replicas.handOver()));
         resources.close("it was closed");
     }

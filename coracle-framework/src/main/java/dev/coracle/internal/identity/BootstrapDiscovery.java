@@ -17,7 +17,7 @@ import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.MemorySnapshotStore;
 import dev.coracle.node.StorageException;
 import java.io.IOException;
@@ -102,7 +102,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final World.Worker worker;
     private final CompletableFuture<StopReason> stopped;
     private final List<String> laterPods;
-    private final BootstrapPortHandler port;
+    private final BootstrapProbeResponder port;
     private final Network network;
     private final Caller caller;
 
@@ -144,7 +144,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
         while (directory.promisedIncarnation() == 0) {
             directory.setPromisedIncarnation(world.random().nextLong());
         }
-        port = new BootstrapPortHandler(settings, directory.promisedIncarnation(), directory.holdsFormerMember());
+        port = new BootstrapProbeResponder(settings, directory.promisedIncarnation(), directory.holdsFormerMember());
         network = bind(directory.promisedIncarnation());
         try {
             // Start the transport so that it reads incoming handshakes, which reveal whether members of an existing
@@ -250,7 +250,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
         }
     }
 
-    private BootstrapProbeRound ask(boolean decisive) throws StartException {
+    private ClusterDiscoveryResponses ask(boolean decisive) throws StartException {
         Set<String> addresses = new LinkedHashSet<>(settings.seedAddresses());
         addresses.addAll(laterPods);
         addresses.addAll(port.suspects());
@@ -260,7 +260,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
         await(CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new)));
         Map<String, BootstrapProbeResult> answers = new LinkedHashMap<>();
         calls.forEach((address, call) -> answers.put(address, call.join()));
-        BootstrapProbeRound survey = new BootstrapProbeRound(port.presence(), settings.ignoreCluster, answers);
+        ClusterDiscoveryResponses survey = new ClusterDiscoveryResponses(port.presence(), settings.ignoreCluster, answers);
         updateSuspects(survey);
         answers.put(settings.ownAddress(), port.presence());
         return survey;
@@ -276,7 +276,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
                                 RpcClientUtils.text(error).replace(address + ": ", "")));
     }
 
-    private void updateSuspects(BootstrapProbeRound survey) {
+    private void updateSuspects(ClusterDiscoveryResponses survey) {
         survey.members().forEach((address, member) -> {
             port.suspect(address);
             member.peers().forEach(port::suspect);
@@ -289,7 +289,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
         });
     }
 
-    private @Nullable Outcome judge(BootstrapProbeRound survey, boolean decisive) {
+    private @Nullable Outcome judge(ClusterDiscoveryResponses survey, boolean decisive) {
         List<Founder> emptyBefore = emptyFounders;
         emptyFounders = List.of();
         if (survey.clusters().size() > 1) {
@@ -338,7 +338,7 @@ public final class BootstrapDiscovery implements AutoCloseable {
 
     private void await(CompletableFuture<?> step) throws StartException {
         try {
-            BlockingWaits.duringStart(world.threads(), step, stopped);
+            BlockingWaitUtils.duringStart(world.threads(), step, stopped);
         } catch (StartException e) {
             throw status.isEmpty() ? e : new StartException(e.kind(), e.getMessage() + "; " + status, e.getCause());
         }

@@ -3,7 +3,7 @@ package dev.coracle.internal.identity;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -75,7 +75,7 @@ public final class MemberConnectionAdmission implements Admission {
                 ? Verdict.ACCEPTED
                 : Verdict.refused(
                         RefusalCode.CLUSTER,
-                        WireErrorMessagePhrase.OTHER_KIND.words(ApplicationKindCompatibility.describe(ownKind))
+                        ProtocolErrorPhrase.OTHER_KIND.words(ApplicationKindCompatibility.describe(ownKind))
                                 + ", but "
                                 + Phrase.CALLER_EXPECTS.words() + ApplicationKindCompatibility.describe(clusterKind)
                                 + ". Correct the address");

@@ -3,7 +3,7 @@ package dev.coracle.internal.inspect;
 import dev.coracle.codec.Dialect;
 import dev.coracle.codec.EtcdConfChangeCodec;
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.directory.ConfigurationReplayer;
+import dev.coracle.internal.directory.MembershipLogReplayer;
 import dev.coracle.internal.directory.HostDirectoryReader;
 import dev.coracle.internal.raftify.RaftifyLibraryLogFormat;
 import dev.coracle.internal.state.CoracleLogFormat;
@@ -50,6 +50,6 @@ public record InspectedLog(
         LogFormat format = format();
         ConfState initial =
                 file == null || format == null ? ConfState.EMPTY : format.initialConfiguration(file.firstMembers());
-        return ConfigurationReplayer.at(log, initial, changes(), notes);
+        return MembershipLogReplayer.at(log, initial, changes(), notes);
     }
 }

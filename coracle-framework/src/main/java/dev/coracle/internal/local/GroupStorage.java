@@ -1,7 +1,7 @@
 package dev.coracle.internal.local;
 
 import dev.coracle.StateMachine;
-import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.state.SkippedEntryMarkerFiles;
 import dev.coracle.node.StorageException;
@@ -18,7 +18,7 @@ public interface GroupStorage {
      * @param machine the member's state machine. For an on-heap state machine, it is used to take and restore snapshots
      * @param member the services that an on-disk state machine needs; unused for an on-heap state machine
      */
-    MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+    MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
             throws StorageException;
 
     /**

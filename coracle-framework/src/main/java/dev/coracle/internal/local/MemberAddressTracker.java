@@ -6,7 +6,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import java.util.HashMap;
@@ -29,16 +29,16 @@ import org.jspecify.annotations.Nullable;
  * responds.
  */
 public final class MemberAddressTracker implements GroupAddressBook {
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final Supplier<Membership> membership;
     private final DataDirectory directory;
 
     /** Supplies a fallback address, by member ID, for members whose address is not in the log. */
     private final LongFunction<@Nullable String> hints;
 
-    private final LateBoundNetwork network;
+    private final DeferredNetworkReference network;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     /**
      * The address that each member has reported for itself, by member ID. Contains only addresses that differ from the
@@ -52,13 +52,13 @@ public final class MemberAddressTracker implements GroupAddressBook {
     private final Map<Long, Long> silentSinceNanos = new ConcurrentHashMap<>();
 
     public MemberAddressTracker(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             Supplier<Membership> membership,
             DataDirectory directory,
             LongFunction<@Nullable String> hints,
-            LateBoundNetwork network,
+            DeferredNetworkReference network,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.node = node;
         this.membership = membership;
         this.directory = directory;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.local;
 
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.state.OutboxAndTimerStateHandler;
 import dev.coracle.internal.state.RunningCommandTracker;
@@ -41,7 +41,7 @@ public final class MemberFailureMessageBuilder {
                             + " not take part any more, because other members rely on the lost entries: set the"
                             + " directory aside, remove the member, and let it join again with an empty one";
         }
-        return "an invariant is broken, or the state machine failed: " + ApplicationCodeGuard.describe(cause)
+        return "an invariant is broken, or the state machine failed: " + ApplicationCodeInvoker.describe(cause)
                 + ". No acknowledged write is lost; find the cause before the node is started again,"
                 + " because it will read the same log. " + GUIDE;
     }
@@ -66,7 +66,7 @@ public final class MemberFailureMessageBuilder {
     /** Returns the advice for a disk-based state machine that could not access its files while applying a command. */
     public static String ofDisk(RunningCommandTracker.Failed command) {
         return "the state machine could not use its files at entry " + command.index() + ": "
-                + ApplicationCodeGuard.describe(command.thrown())
+                + ApplicationCodeInvoker.describe(command.thrown())
                 + ". A restart applies this entry again. It must not be skipped, since other members may have applied it";
     }
 
@@ -79,7 +79,7 @@ public final class MemberFailureMessageBuilder {
         Class<?> type = command.type();
         return "the state machine failed at entry " + command.index()
                 + (type == null ? ", a command of unknown type: " : ", a command of type " + type.getTypeName() + ": ")
-                + ApplicationCodeGuard.describe(command.thrown())
+                + ApplicationCodeInvoker.describe(command.thrown())
                 + ". No acknowledged write is lost, but a restart applies this entry again. Deploy a fixed version; or, if"
                 + " no member has applied the entry and the service cannot wait, start every member with " + skipSetting
                 + " set to \"" + new LogEntryToSkip(clusterId, command.index()) + "\". " + GUIDE;

@@ -4,7 +4,7 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
-import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.SnapshotHeader;
 import dev.coracle.internal.state.StateMachineSnapshotter;
@@ -55,11 +55,11 @@ public record MemberLogAndSnapshotStores(
             Path directory,
             FileSnapshotStore snapshots,
             LogOpener log,
-            DiskStateMachineManager.MemberServices member)
+            DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
         CheckpointDirectories checkpoints = new CheckpointDirectories(disk, snapshots);
-        DiskStateMachineManager diskMachine =
-                new DiskStateMachineManager(machine, disk, directory, checkpoints, member);
+        DiskStateMachineLifecycle diskMachine =
+                new DiskStateMachineLifecycle(machine, disk, directory, checkpoints, member);
         return new MemberLogAndSnapshotStores(
                 CheckpointSnapshotStore.forNode(checkpoints),
                 CheckpointSnapshotStore.forStreams(checkpoints, member.worker()::execute),

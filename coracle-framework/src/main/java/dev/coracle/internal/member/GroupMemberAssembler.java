@@ -13,8 +13,8 @@ import dev.coracle.internal.backup.BackupSource;
 import dev.coracle.internal.backup.ConsistentBackupSource;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.backup.VersionedSnapshotSource;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
@@ -22,16 +22,16 @@ import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
-import dev.coracle.internal.local.MembershipView;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.local.PendingLearnerPromotions;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.LeadershipHandover;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.read.LocalReadService;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.request.MemberRequestRouter;
+import dev.coracle.internal.request.MemberToLeaderRequestRouter;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RequestTraceFactory;
@@ -40,20 +40,20 @@ import dev.coracle.internal.route.InProcessRpcCaller;
 import dev.coracle.internal.route.LocalNodeLeaderLocator;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
-import dev.coracle.internal.route.RequestSenderContext;
+import dev.coracle.internal.route.RequestClockAndTimeouts;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.ReplicatedState;
-import dev.coracle.internal.status.ActivityCounters;
+import dev.coracle.internal.status.MemberEventCounters;
 import dev.coracle.internal.status.MemberReportCollector;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.SnapshotTransferTracker;
 import dev.coracle.internal.verify.ClusterStateVerifier;
 import dev.coracle.internal.verify.LocalStateDigester;
 import dev.coracle.internal.version.CommandVersionGate;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.CallHandler;
@@ -72,21 +72,21 @@ import org.jspecify.annotations.Nullable;
 public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final MemberConfiguration<C, R, S> settings;
     private final MemberThreadsAndListeners resources;
-    private final RaftNodeHolder node;
-    private final GroupContext context;
+    private final DeferredRaftNodeReference node;
+    private final GroupProcessServiceProvider context;
 
     private final ResettableStateMachine<C, R> machine;
     private final MemberLogAndSnapshotStores stores;
     private final SnapshotTransferTracker transfers;
     private final ReplicatedState<C, R> replica;
-    private final MembershipView view;
+    private final MembershipAndLeaderTracker view;
     private final PendingLearnerPromotions joiners;
 
-    private final MemberRequestRouter route;
+    private final MemberToLeaderRequestRouter route;
     private final PendingRequestTracker requests;
     private final CommandVersionGate gate;
     private final OutboxAndTimerEntryApplier<C, R> rules;
-    private final OutboxAndTimerLeaderServices effects;
+    private final OutboxAndTimerAssembler effects;
     private final CommandSender<C, R> commands;
     private final QueryRunner<C, R> queries;
     private final LocalReadService<S> reads;
@@ -99,7 +99,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
     private final BackupSource backups;
     private final LocalStateDigester digest;
 
-    private final GroupCallDispatcher calls;
+    private final GroupRpcDispatcher calls;
     private final GroupStateChangeDispatcher observer;
 
     /**
@@ -121,8 +121,8 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
     public GroupMemberAssembler(
             MemberConfiguration<C, R, S> settings,
             MemberThreadsAndListeners resources,
-            RaftNodeHolder node,
-            GroupContext context)
+            DeferredRaftNodeReference node,
+            GroupProcessServiceProvider context)
             throws StorageException {
         this.settings = settings;
         this.resources = resources;
@@ -132,22 +132,22 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
         World.Threads threads = resources.threads;
         World.Worker worker = resources.worker;
         RetryAndDeadlineScheduler timer = resources.timer;
-        MemberTiming timing = resources.timing;
+        MemberClockAndTimeouts timing = resources.timing;
         GroupAddressBook contacts = context.contacts();
-        ActivityCounters counters = new ActivityCounters();
+        MemberEventCounters counters = new MemberEventCounters();
 
         machine = new ResettableStateMachine<>(settings.machine, settings.applied);
         PeerStorageTypeTracker others = new PeerStorageTypeTracker(node, context.versions(), this::reports, timing);
-        DiskStateMachineManager.MemberServices surroundings = new DiskStateMachineManager.MemberServices(
+        DiskStateMachineLifecycle.MemberServices surroundings = new DiskStateMachineLifecycle.MemberServices(
                 lifecycle::fail, resources.backupWorker, timing.electionNanos(), others, resources.log);
         stores = context.storage().open(machine, surroundings);
         transfers = new SnapshotTransferTracker(stores.streams());
         rules = new OutboxAndTimerEntryApplier<>(settings, context.storage().agreements());
         replica = newReplica(context.dialect().format());
-        view = new MembershipView(node, replica, contacts);
+        view = new MembershipAndLeaderTracker(node, replica, contacts);
         joiners = new PendingLearnerPromotions(contacts);
 
-        route = new MemberRequestRouter(
+        route = new MemberToLeaderRequestRouter(
                 node,
                 this::taskContext,
                 context.dialect().foreignLeaders(),
@@ -156,7 +156,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 threads.codecs(),
                 context.results());
         requests = new PendingRequestTracker(
-                new MemberRequestContext(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
+                new MemberRequestRouteProvider(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
                 settings.maxPendingBytes,
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout,
@@ -164,7 +164,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                         ? RequestTraceFactory.NONE
                         : new RequestTraceFactory(settings.requestObserver, settings.group));
         gate = CommandVersionGate.ofMember(route, context.versionRaise(), context.versions());
-        effects = new OutboxAndTimerLeaderServices(
+        effects = new OutboxAndTimerAssembler(
                 settings,
                 rules,
                 replica::membership,
@@ -204,7 +204,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 timing);
         replica.onMark(digest::onMark);
 
-        LeaderTaskHandler<C, R> tasks = new LeaderTaskHandler<>(
+        LeaderTaskRpcHandler<C, R> tasks = new LeaderTaskRpcHandler<>(
                 settings,
                 replica.format(),
                 node,
@@ -215,7 +215,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 effects.<C, R>decisions(),
                 effects.intake,
                 effects.control());
-        calls = new GroupCallDispatcher(
+        calls = new GroupRpcDispatcher(
                 context.identity(),
                 node,
                 view,
@@ -227,8 +227,8 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 effects.changes,
                 worker,
                 timing);
-        RequestSenderContext sender =
-                RequestSenderContext.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
+        RequestClockAndTimeouts sender =
+                RequestClockAndTimeouts.of(node, timer, timing, settings.repeatLostQueries, threads.codecs());
         CallHandler own = calls::handle;
         queryRoute = new RemoteRequestRouter(
                 sender,
@@ -261,7 +261,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 ? commands.query(queryRoute, question, timeout, mayWait)
                 : requests.failed(
                         RequestObserver.Kind.QUERY,
-                        requests.exception(ReplyCallbacks.refused(
+                        requests.exception(ReplyCallbackFactory.refused(
                                 "a cluster of raft-rs's dialect has no queries; use read instead")));
     }
 
@@ -298,7 +298,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 gate);
     }
 
-    private MemberStatusProvider newStatus(ActivityCounters counters) {
+    private MemberStatusProvider newStatus(MemberEventCounters counters) {
         WarningSource machineStatus = settings.machine instanceof WarningSource source
                 ? new ExceptionCatchingWarningSource(source, resources.log)
                 : List::of;
@@ -380,7 +380,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
      */
     public RaftNodeStarter prepare() throws StartException {
         MemberLifecycle lifecycle = resources.lifecycle;
-        MemberTiming timing = resources.timing;
+        MemberClockAndTimeouts timing = resources.timing;
         resources.listeners.watch(view);
         RaftNodeRunner runner = new RaftNodeRunner(
                 settings,
@@ -424,7 +424,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
 
     /** Transfers leadership if necessary, stops the member, and waits until it has stopped. */
     public void close() {
-        BlockingWaits.uninterruptibly(resources.threads, leadership.handOver());
+        BlockingWaitUtils.uninterruptibly(resources.threads, leadership.handOver());
         resources.close("it was closed");
     }
 
@@ -448,11 +448,11 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
         return resources.callbacks;
     }
 
-    public GroupContext context() {
+    public GroupProcessServiceProvider context() {
         return context;
     }
 
-    public RaftNodeHolder node() {
+    public DeferredRaftNodeReference node() {
         return node;
     }
 
@@ -464,11 +464,11 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
         return replica;
     }
 
-    public MembershipView view() {
+    public MembershipAndLeaderTracker view() {
         return view;
     }
 
-    public MemberRequestRouter route() {
+    public MemberToLeaderRequestRouter route() {
         return route;
     }
 
@@ -484,7 +484,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
         return commands;
     }
 
-    public OutboxAndTimerLeaderServices effects() {
+    public OutboxAndTimerAssembler effects() {
         return effects;
     }
 
@@ -531,7 +531,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
         return backups;
     }
 
-    public GroupCallDispatcher calls() {
+    public GroupRpcDispatcher calls() {
         return calls;
     }
 

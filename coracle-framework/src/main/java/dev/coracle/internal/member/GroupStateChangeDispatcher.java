@@ -3,14 +3,14 @@ package dev.coracle.internal.member;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.local.PendingLearnerPromotions;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.state.Membership;
-import dev.coracle.internal.status.ActivityCounters;
+import dev.coracle.internal.status.MemberEventCounters;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.RaftObserver;
@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Forwards a group's changes of role, leader and membership to the components that depend on them. */
 public final class GroupStateChangeDispatcher implements RaftObserver {
-    private final RaftNodeHolder node;
-    private final ActivityCounters counters;
+    private final DeferredRaftNodeReference node;
+    private final MemberEventCounters counters;
     private final Supplier<MembershipProtocol> protocol;
     private final LeaderRequestRouter route;
     private final QueryRunner<?, ?> queries;
-    private final OutboxAndTimerLeaderServices effects;
+    private final OutboxAndTimerAssembler effects;
     private final PendingLearnerPromotions joiners;
     private final ListenerNotifier listeners;
     private final World.Worker worker;
@@ -44,12 +44,12 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     private final AtomicReference<@Nullable Membership> replayed = new AtomicReference<>();
 
     GroupStateChangeDispatcher(
-            RaftNodeHolder node,
-            ActivityCounters counters,
+            DeferredRaftNodeReference node,
+            MemberEventCounters counters,
             Supplier<MembershipProtocol> protocol,
             LeaderRequestRouter route,
             QueryRunner<?, ?> queries,
-            OutboxAndTimerLeaderServices effects,
+            OutboxAndTimerAssembler effects,
             PendingLearnerPromotions joiners,
             ListenerNotifier listeners,
             World.Worker worker,
@@ -124,7 +124,7 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
             node.readAt(
                     node.recoveredCommit(),
                     clock.nanoTime() + Long.MAX_VALUE / 2,
-                    ReplyCallbacks.of(index -> logReplayedMembers(), stopped -> {}));
+                    ReplyCallbackFactory.of(index -> logReplayedMembers(), stopped -> {}));
         }
     }
 

@@ -4,12 +4,12 @@ import dev.coracle.Member;
 import dev.coracle.RaftListener;
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
 final class ListenerNotifier {
     private final MemberLifecycle lifecycle;
     private final World.Worker retryWorker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final MemberLogger log;
     private final List<RaftListener> listeners;
     private final World.@Nullable Worker worker;
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    private volatile @Nullable MembershipView view;
+    private volatile @Nullable MembershipAndLeaderTracker view;
 
     /**
      * The term in which this member is the leader, as last reported by the node's loop, or 0 if it is not the leader.
@@ -55,7 +55,7 @@ final class ListenerNotifier {
             MemberLogger log,
             MemberLifecycle lifecycle,
             World.Worker retryWorker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             List<RaftListener> listeners,
             World.Threads threads,
             String name) {
@@ -70,12 +70,12 @@ final class ListenerNotifier {
     }
 
     /** Sets the view from which this notifier reads the current leader and members. */
-    void watch(MembershipView members) {
+    void watch(MembershipAndLeaderTracker members) {
         view = members;
     }
 
     /** Handles a change of leader, including a change to no known leader. */
-    void leaderChanged(RaftNodeHolder node, long leader, long term) {
+    void leaderChanged(DeferredRaftNodeReference node, long leader, long term) {
         if (worker == null) {
             return;
         }
@@ -91,7 +91,7 @@ final class ListenerNotifier {
      * by retrying a linearizable read until the read succeeds. It gives up if this member is no longer the leader of
      * {@code term}.
      */
-    private void awaitReady(RaftNodeHolder node, long term) {
+    private void awaitReady(DeferredRaftNodeReference node, long term) {
         RaftNode running = node.get();
         if (running == null || leadingTerm != term) {
             return;
@@ -131,7 +131,7 @@ final class ListenerNotifier {
             long lost = notifiedTerm;
             fire(listener -> listener.onLeadershipLost(lost));
         }
-        MembershipView current = stopReason == null ? view : null;
+        MembershipAndLeaderTracker current = stopReason == null ? view : null;
         Optional<Member> leader = current != null ? current.leaderMember() : Optional.empty();
         if (!leader.equals(notifiedLeader)) {
             notifiedLeader = leader;
@@ -169,8 +169,8 @@ final class ListenerNotifier {
     private void fire(Consumer<RaftListener> event) {
         for (RaftListener listener : listeners) {
             try {
-                ApplicationCodeGuard.run(event, listener);
-            } catch (ApplicationCodeGuard.FailedException e) {
+                ApplicationCodeInvoker.run(event, listener);
+            } catch (ApplicationCodeInvoker.FailedException e) {
                 e.log(log.named("a listener threw; the member continues"));
             }
         }

@@ -9,8 +9,8 @@ import dev.coracle.internal.future.MemberShutdownFuture;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Clock;
 import dev.coracle.raft.RawNode;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.List;
 public final class MemberThreadsAndListeners {
 
     public final MemberLifecycle lifecycle = new MemberLifecycle(this::beginShutDown);
-    public final MemberTiming timing;
+    public final MemberClockAndTimeouts timing;
     public final RetryAndDeadlineScheduler timer;
 
     /** Runs short tasks that may block on disk I/O, so that the node's threads do not have to. */
@@ -60,7 +60,7 @@ public final class MemberThreadsAndListeners {
         this.callbacks = callbacks;
         this.unlock = unlock;
         log = new MemberLogger(settings.group);
-        timing = MemberTiming.of(settings, clock);
+        timing = MemberClockAndTimeouts.of(settings, clock);
         stoppedForApplication = new MemberShutdownFuture(callbacks);
         timer = new RetryAndDeadlineScheduler(
                 threads.forPurpose(World.Purpose.TIMERS).worker("coracle-timer-" + name, lifecycle::fail));
@@ -88,7 +88,7 @@ public final class MemberThreadsAndListeners {
     }
 
     void awaitStopped() {
-        BlockingWaits.uninterruptibly(threads, lifecycle.stopped());
+        BlockingWaitUtils.uninterruptibly(threads, lifecycle.stopped());
     }
 
     /**

@@ -1,10 +1,10 @@
 package dev.coracle.internal.member;
 
 import dev.coracle.MemberReport;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.checkpoint.PeerDiskStateMachineLookup;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.status.MemberReportCollector;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.NodeView;
@@ -26,10 +26,10 @@ final class PeerStorageTypeTracker implements PeerDiskStateMachineLookup {
      */
     private static final int WAIT_ELECTION_TIMEOUTS = 4;
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final MemberVersionProvider versions;
     private final Supplier<MemberReportCollector> reports;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     /**
      * Whether {@link #awaitsMajority} is currently waiting for more voters to report their versions. If so,
@@ -40,10 +40,10 @@ final class PeerStorageTypeTracker implements PeerDiskStateMachineLookup {
     private long waitingSinceNanos;
 
     PeerStorageTypeTracker(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             MemberVersionProvider versions,
             Supplier<MemberReportCollector> reports,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.node = node;
         this.versions = versions;
         this.reports = reports;
@@ -78,7 +78,7 @@ final class PeerStorageTypeTracker implements PeerDiskStateMachineLookup {
         reports.get()
                 .collect(
                         timing.nanoTime() + timing.electionNanos(),
-                        ReplyCallbacks.of(
+                        ReplyCallbackFactory.of(
                                 all -> {
                                     if (hasMajorityWithoutThis(all)) {
                                         action.run();

@@ -5,13 +5,13 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Effects;
-import dev.coracle.internal.application.GuardedStorageObserver;
+import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
 import dev.coracle.internal.application.ResettableStateMachine;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.local.MemberFailureMessageBuilder;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.OutboxAndTimerStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
@@ -35,11 +35,11 @@ import org.jspecify.annotations.Nullable;
 /** Configures and runs a member's {@link RaftNode}, and closes its threads and its log. */
 final class RaftNodeRunner {
     private final MemberConfiguration<?, ?, ?> settings;
-    private final GroupContext context;
+    private final GroupProcessServiceProvider context;
     private final MemberLogAndSnapshotStores stores;
     private final ReplicatedState<?, ?> replica;
     private final ResettableStateMachine<?, ?> machine;
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final RaftObserver observer;
     private final MemberLifecycle lifecycle;
     private final World.Threads threads;
@@ -52,11 +52,11 @@ final class RaftNodeRunner {
 
     RaftNodeRunner(
             MemberConfiguration<?, ?, ?> settings,
-            GroupContext context,
+            GroupProcessServiceProvider context,
             MemberLogAndSnapshotStores stores,
             ReplicatedState<?, ?> replica,
             ResettableStateMachine<?, ?> machine,
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             RaftObserver observer,
             MemberLifecycle lifecycle,
             World.Threads threads,
@@ -173,7 +173,7 @@ final class RaftNodeRunner {
     }
 
     private StorageObserver storageObserver() {
-        return !settings.group.isEmpty() && settings.storageObserver instanceof GuardedStorageObserver guarded
+        return !settings.group.isEmpty() && settings.storageObserver instanceof ExceptionCatchingStorageObserver guarded
                 ? guarded.forGroup(settings.group)
                 : settings.storageObserver;
     }

@@ -4,14 +4,14 @@ import dev.coracle.StartException;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.application.ResettableStateMachine;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.OutboxAndTimerStateHandler;
 import dev.coracle.internal.state.ReplicatedState;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Failure;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
@@ -33,7 +33,7 @@ public final class RaftNodeStarter {
     private static final int MAX_CAMPAIGN_ATTEMPTS = 1_000;
 
     private final RaftNodeRunner runner;
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final ResettableStateMachine<?, ?> machine;
     /**
@@ -45,7 +45,7 @@ public final class RaftNodeStarter {
 
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final World.Threads threads;
 
     /** Completes when the applier has restored the newest snapshot, if there is one. */
@@ -53,13 +53,13 @@ public final class RaftNodeStarter {
 
     RaftNodeStarter(
             RaftNodeRunner runner,
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             ResettableStateMachine<?, ?> machine,
             BooleanSupplier fitsLog,
             MemberLifecycle lifecycle,
             World.Worker worker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             World.Threads threads) {
         this.runner = runner;
         this.node = node;
@@ -97,7 +97,7 @@ public final class RaftNodeStarter {
                     node.readAt(
                             node.recoveredCommit(),
                             deadlineNanos,
-                            ReplyCallbacks.of(replayed -> restored.complete(VoidResult.DONE), stopped -> {}));
+                            ReplyCallbackFactory.of(replayed -> restored.complete(VoidResult.DONE), stopped -> {}));
                 }
             }
 
@@ -124,7 +124,7 @@ public final class RaftNodeStarter {
             boolean knowsMembers =
                     view.applied() > 0 || replica.membership().table().member(node.id()) != null;
             if (knowsMembers && view.applied() >= view.commit()) {
-                running.campaign(timing.nanoTime() + tickNanos, ReplyCallbacks.ignored());
+                running.campaign(timing.nanoTime() + tickNanos, ReplyCallbackFactory.ignored());
             }
             worker.schedule(() -> campaign(attemptsLeft - 1), Math.max(1, tickNanos / 10));
         }
@@ -140,7 +140,7 @@ public final class RaftNodeStarter {
 
     /** Waits until the newest snapshot is restored, so that a failed restore fails the start. */
     public void awaitRestored() throws StartException, StorageException {
-        BlockingWaits.duringStart(threads, CompletableFuture.anyOf(restored, lifecycle.stopped()));
+        BlockingWaitUtils.duringStart(threads, CompletableFuture.anyOf(restored, lifecycle.stopped()));
         requireRunning();
     }
 
@@ -166,6 +166,6 @@ public final class RaftNodeStarter {
         if (reason.cause() instanceof StorageException storage) {
             throw storage;
         }
-        throw BlockingWaits.stoppedDuringStart(reason);
+        throw BlockingWaitUtils.stoppedDuringStart(reason);
     }
 }

@@ -4,17 +4,17 @@ import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Reply;
@@ -33,26 +33,26 @@ import org.slf4j.LoggerFactory;
 public final class AddressAnnouncer {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
-    private final MembershipView view;
+    private final MembershipAndLeaderTracker view;
     private final LeaderRequestRouter route;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     private final AtomicBoolean announcing = new AtomicBoolean();
 
     public AddressAnnouncer(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
-            MembershipView view,
+            MembershipAndLeaderTracker view,
             LeaderRequestRouter route,
             Caller caller,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;
@@ -78,7 +78,7 @@ public final class AddressAnnouncer {
         List<String> others = view.otherAddresses();
         if (node.leader() == node.id() || others.isEmpty()) {
             Reply<VoidResult> reply =
-                    ReplyCallbacks.of(done -> onCompleted(own, null), failure -> onCompleted(own, failure.text()));
+                    ReplyCallbackFactory.of(done -> onCompleted(own, null), failure -> onCompleted(own, failure.text()));
             new RetryingRequest<>(route, task, deadlineNanos, reply).begin();
         } else {
             // Send the request through other members. If the leader still uses this member's old address, this member

@@ -2,9 +2,9 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -54,12 +54,12 @@ public record AnnounceAddressTask(long id, String address, long incarnation) imp
         local.withMembership(deadlineNanos, reply, members -> {
             MemberTable.Details known = members.table().member(id);
             if (known == null) {
-                reply.failed(ReplyCallbacks.refused(WireErrorMessagePhrase.NO_MEMBER.words(MemberIds.nameOf(id))));
+                reply.failed(ReplyCallbackFactory.refused(ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.nameOf(id))));
             } else if (local.contacts().isReachableElsewhere(id, address)) {
                 // Refuse the new address while the member still appears reachable at its old one. Either a copy of the
                 // member is running there, or the old connection has not closed yet, in which case a retry will
                 // succeed.
-                reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(id) + " still answers at "
+                reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(id) + " still answers at "
                         + local.contacts().addressOf(id)));
             } else {
                 updateMember(known, local, deadlineNanos, reply);
@@ -70,12 +70,12 @@ public record AnnounceAddressTask(long id, String address, long incarnation) imp
     void updateMember(MemberTable.Details known, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         String refusal = RemoteMemberIdentity.refusal(id, known.incarnation(), incarnation);
         if (refusal != null) {
-            reply.failed(ReplyCallbacks.refused(refusal));
+            reply.failed(ReplyCallbackFactory.refused(refusal));
         } else if (known.equals(new MemberTable.Details(address, incarnation))) {
             reply.done(VoidResult.DONE);
         } else {
             byte[] command = new EntryEnvelope.RecordMember(id, address, incarnation).encode();
-            local.node().propose(command, deadlineNanos, ReplyCallbacks.withoutResult(reply));
+            local.node().propose(command, deadlineNanos, ReplyCallbackFactory.withoutResult(reply));
         }
     }
 }

@@ -2,8 +2,8 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -85,7 +85,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
                 local.joiners().markAwaitingPromotion(sender);
             }
             if (refusal != null) {
-                reply.failed(ReplyCallbacks.refused(refusal));
+                reply.failed(ReplyCallbackFactory.refused(refusal));
             } else {
                 assignIds(0, new ArrayList<>(), members.configuration(), local, deadlineNanos, reply);
             }
@@ -98,7 +98,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
 
     private @Nullable String refusal(Membership members, LeaderTaskContext local) {
         if (isSelfPromotion() && !members.configuration().contains(sender)) {
-            return WireErrorMessagePhrase.NO_MEMBER.words(MemberIds.nameOf(sender));
+            return ProtocolErrorPhrase.NO_MEMBER.words(MemberIds.nameOf(sender));
         }
         if (changes.isEmpty() || changes.size() != addresses.size()) {
             return "changes: " + changes.size() + " changes and " + addresses.size()
@@ -159,7 +159,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             assignIds(position + 1, ids, current, local, deadlineNanos, reply);
             return;
         }
-        local.rules().reserveId(local, addresses.get(position), 0, deadlineNanos, ReplyCallbacks.onDone(reply, id -> {
+        local.rules().reserveId(local, addresses.get(position), 0, deadlineNanos, ReplyCallbackFactory.onDone(reply, id -> {
             ids.add(id);
             assignIds(position + 1, ids, current, local, deadlineNanos, reply);
         }));
@@ -177,7 +177,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
                     yielding,
                     current,
                     deadlineNanos,
-                    ReplyCallbacks.onDone(reply, done -> reply.done(ids)));
+                    ReplyCallbackFactory.onDone(reply, done -> reply.done(ids)));
             return;
         }
         List<ConfChangeSingle> resolved = new ArrayList<>();
@@ -196,7 +196,7 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
                 : NewVoterQuorumCheck.Need.MAJORITY;
         MembershipChangeRunner.Goal goal =
                 new MembershipChangeRunner.Goal(resolved, updates, transition, need, List.of());
-        new MembershipChangeRunner(local, goal, deadlineNanos, ReplyCallbacks.onDone(reply, done -> reply.done(ids)))
+        new MembershipChangeRunner(local, goal, deadlineNanos, ReplyCallbackFactory.onDone(reply, done -> reply.done(ids)))
                 .advance(current);
     }
 

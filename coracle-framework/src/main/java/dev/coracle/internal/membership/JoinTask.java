@@ -3,7 +3,7 @@ package dev.coracle.internal.membership;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -92,11 +92,11 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
             new AnnounceAddressTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
         } else if (table.removed().contains(id)) {
             reply.failed(
-                    ReplyCallbacks.refused(MemberIds.nameOf(id) + " was removed from the cluster; empty its directory,"
+                    ReplyCallbackFactory.refused(MemberIds.nameOf(id) + " was removed from the cluster; empty its directory,"
                             + " or set it aside, and let it join as a new node"));
         } else if (Long.compareUnsigned(id, table.nextId()) >= 0) {
             reply.failed(
-                    ReplyCallbacks.refused("id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
+                    ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
         } else {
             return true;
         }
@@ -168,7 +168,7 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
             String text = aboutAddress(address) + refusal;
             boolean busy = RpcClientUtils.is(CallException.Kind.DEADLINE, error)
                     || RpcClientUtils.is(CallException.Kind.OVERLOADED, error);
-            reply.failed(busy ? NewVoterQuorumCheck.retryable(text) : ReplyCallbacks.refused(text));
+            reply.failed(busy ? NewVoterQuorumCheck.retryable(text) : ReplyCallbackFactory.refused(text));
             return;
         }
         JoiningNodeInfo found = joiner;
@@ -196,7 +196,7 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
                     if (refusal.isEmpty()) {
                         next.run();
                     } else {
-                        reply.failed(ReplyCallbacks.refused(aboutAddress(address) + refusal));
+                        reply.failed(ReplyCallbackFactory.refused(aboutAddress(address) + refusal));
                     }
                 });
     }
@@ -233,7 +233,7 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
             long deadlineNanos,
             Reply<VoidResult> reply) {
         if (joiner.replaces() == local.node().id()) {
-            reply.failed(ReplyCallbacks.refused(
+            reply.failed(ReplyCallbackFactory.refused(
                     MemberIds.nameOf(joiner.replaces()) + " leads, and cannot be replaced as long as it does"));
             return;
         }
@@ -275,7 +275,7 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
                 ConfChangeTransition.AUTO,
                 type == ConfChangeType.ADD_NODE ? NewVoterQuorumCheck.Need.ALL : NewVoterQuorumCheck.Need.MAJORITY,
                 unawaited);
-        Reply<VoidResult> added = ReplyCallbacks.onDone(reply, done -> {
+        Reply<VoidResult> added = ReplyCallbackFactory.onDone(reply, done -> {
             if (joiner.replaces() != 0) {
                 local.rules().onReplaced(id, joiner.replaces());
             }

@@ -2,11 +2,11 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Gives up this member's leadership: on request, or before the member closes. */
 public final class LeadershipHandover {
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final MemberLogger log;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     public LeadershipHandover(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             Supplier<@Nullable LeaderTaskContext> context,
             MemberLogger log,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.node = node;
         this.replica = replica;
         this.context = context;
@@ -55,7 +55,7 @@ public final class LeadershipHandover {
             public void failed(Failure failure) {
                 reply.failed(
                         failure.kind() == Failure.Kind.NOT_LEADER
-                                ? ReplyCallbacks.refused("term: " + MemberIds.nameOf(node.id())
+                                ? ReplyCallbackFactory.refused("term: " + MemberIds.nameOf(node.id())
                                         + " does not lead in term " + Long.toUnsignedString(term))
                                 : failure);
             }

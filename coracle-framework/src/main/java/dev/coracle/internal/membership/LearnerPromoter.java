@@ -3,17 +3,17 @@ package dev.coracle.internal.membership;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -36,12 +36,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class LearnerPromoter {
     private static final int ORDINARY_FAILURES = 3;
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final LeaderRequestRouter route;
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final GroupStorage storage;
     private final GroupAddressBook contacts;
     private final MemberLogger log;
@@ -58,12 +58,12 @@ public final class LearnerPromoter {
     private final AtomicInteger failures = new AtomicInteger();
 
     public LearnerPromoter(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             LeaderRequestRouter route,
             MemberLifecycle lifecycle,
             World.Worker worker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             GroupStorage storage,
             GroupAddressBook contacts,
             MemberLogger log,
@@ -138,14 +138,14 @@ public final class LearnerPromoter {
         if (requestPending.compareAndSet(false, true)) {
             // Use a linearizable read to wait until this member has caught up. The read completes once this member has
             // applied everything that the leader had committed.
-            running.read(timing.requestDeadlineNanos(), ReplyCallbacks.of(index -> request(), this::retryLater));
+            running.read(timing.requestDeadlineNanos(), ReplyCallbackFactory.of(index -> request(), this::retryLater));
         }
     }
 
     private void request() {
         LeaderTask<List<Long>> task = new ChangeMembersTask(
                 List.of(contacts.ownAddress()), List.of(new ConfChangeSingle(ConfChangeType.ADD_NODE, node.id())));
-        Reply<List<Long>> reply = ReplyCallbacks.of(ids -> requestPending.set(false), this::retryLater);
+        Reply<List<Long>> reply = ReplyCallbackFactory.of(ids -> requestPending.set(false), this::retryLater);
         new RetryingRequest<>(route, task, timing.requestDeadlineNanos(), reply).begin();
     }
 
@@ -159,7 +159,7 @@ public final class LearnerPromoter {
             if (changed && isWaiting() && !node.hasStopped()) {
                 log.delay(warning());
             }
-            if (WireErrorMessagePhrase.WAITS_FOR_OTHERS.isIn(reason)) {
+            if (ProtocolErrorPhrase.WAITS_FOR_OTHERS.isIn(reason)) {
                 promoted.complete(VoidResult.DONE);
             }
             worker.schedule(this::catchUp, timing.electionNanos());

@@ -1,6 +1,6 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.request.LeaderTaskContext;
@@ -33,9 +33,9 @@ public record LeaveJointConsensusTask() implements LeaderTaskWithoutResult {
             if (members.configuration().isJoint()) {
                 local.node()
                         .changeConfiguration(
-                                ConfChangeV2.LEAVE_JOINT, deadlineNanos, ReplyCallbacks.withoutResult(reply));
+                                ConfChangeV2.LEAVE_JOINT, deadlineNanos, ReplyCallbackFactory.withoutResult(reply));
             } else {
-                reply.failed(ReplyCallbacks.refused("the configuration is not joint"));
+                reply.failed(ReplyCallbackFactory.refused("the configuration is not joint"));
             }
         });
     }

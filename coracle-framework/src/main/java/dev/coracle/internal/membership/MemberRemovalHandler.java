@@ -3,14 +3,14 @@ package dev.coracle.internal.membership;
 import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.node.StorageException;
@@ -24,7 +24,7 @@ public final class MemberRemovalHandler {
     private final LeaderRequestRouter route;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     /** Whether the application has asked this member to leave. */
     private volatile boolean leaving;
@@ -36,7 +36,7 @@ public final class MemberRemovalHandler {
             LeaderRequestRouter route,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.id = id;
         this.storage = storage;
         this.lifecycle = lifecycle;
@@ -91,7 +91,7 @@ public final class MemberRemovalHandler {
             if (inTime) {
                 reply.done(VoidResult.DONE);
             } else {
-                reply.failed(ReplyCallbacks.failure(
+                reply.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.TIMED_OUT, MemberIds.nameOf(id) + " was removed, but has not stopped yet"));
             }
         });

@@ -1,7 +1,7 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.state.LogFormat;
@@ -121,7 +121,7 @@ public final class MembershipChangeRunner {
         // timeout. Otherwise the transfer could use up all the time on every retry, and the fallback would never
         // succeed.
         long timeoutNanos = deadlineNanos - local.clock().nanoTime();
-        Reply<VoidResult> handedOver = ReplyCallbacks.of(reply::done, failure -> {
+        Reply<VoidResult> handedOver = ReplyCallbackFactory.of(reply::done, failure -> {
             if (failure.kind() == Failure.Kind.TRANSFERRING) {
                 new MembershipChangeRunner(local, goal, local.clock().nanoTime() + timeoutNanos, reply)
                         .advance(current);
@@ -141,13 +141,13 @@ public final class MembershipChangeRunner {
         } else if (change.gaining().isEmpty() && change.losing().isEmpty()) {
             finish(current);
         } else if (change.newcomers().isEmpty() || goal.need() == NewVoterQuorumCheck.Need.ALL) {
-            check(change, deadlineNanos, ReplyCallbacks.of(proven -> changeVoters(change), this::fail));
+            check(change, deadlineNanos, ReplyCallbackFactory.of(proven -> changeVoters(change), this::fail));
         } else if (change.hasMajority(VoterChange.without(change.voters(), change.newcomers()))) {
             long nowNanos = local.clock().nanoTime();
             check(
                     change,
                     nowNanos + Math.min(QUICK_CHECK_NANOS, (deadlineNanos - nowNanos) / 2),
-                    ReplyCallbacks.of(proven -> changeVoters(change), failure -> addAsLearners(change)));
+                    ReplyCallbackFactory.of(proven -> changeVoters(change), failure -> addAsLearners(change)));
         } else {
             addAsLearners(change);
         }
@@ -167,7 +167,7 @@ public final class MembershipChangeRunner {
         check(
                 change,
                 deadlineNanos,
-                ReplyCallbacks.onDone(
+                ReplyCallbackFactory.onDone(
                         reply,
                         proven -> local.handOver(VoterChange.without(proven, change.gaining()), deadlineNanos, reply)));
     }
@@ -177,18 +177,18 @@ public final class MembershipChangeRunner {
             return NewVoterQuorumCheck.retryable("the configuration is joint and must be left first");
         }
         if (change.voters().isEmpty()) {
-            return ReplyCallbacks.refused("no voter would be left, and without one there is no cluster");
+            return ReplyCallbackFactory.refused("no voter would be left, and without one there is no cluster");
         }
         long removed = removedVoters(change);
         int voters = change.before().voters().size();
         if (removed > 1 && 2 * removed >= voters && local.rules().waitsForSilentVoters()) {
-            return ReplyCallbacks.refused("changes: " + removed + " of " + voters
+            return ReplyCallbackFactory.refused("changes: " + removed + " of " + voters
                     + " voters would be removed at once, which is half of them or more;"
                     + " remove them one after the other");
         }
         String refusal =
                 local.rules().releaseRefusal(VoterChange.without(change.losing(), goal.unawaited()), change.voters());
-        return refusal == null ? null : ReplyCallbacks.refused(refusal);
+        return refusal == null ? null : ReplyCallbackFactory.refused(refusal);
     }
 
     private long removedVoters(VoterChange change) {
@@ -198,7 +198,7 @@ public final class MembershipChangeRunner {
     }
 
     private void check(VoterChange change, long checkDeadlineNanos, Reply<List<Long>> proven) {
-        Reply<VoidResult> next = ReplyCallbacks.onDone(
+        Reply<VoidResult> next = ReplyCallbackFactory.onDone(
                 proven,
                 possible -> new NewVoterQuorumCheck(local, change, goal.need(), joiners, checkDeadlineNanos, proven)
                         .begin());
@@ -234,7 +234,7 @@ public final class MembershipChangeRunner {
                 changes.toList(),
                 ConfChangeTransition.AUTO,
                 current,
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         next -> {
                             reached = next;
                             resume(next);
@@ -247,13 +247,13 @@ public final class MembershipChangeRunner {
      * changed the role of one of the affected members in the meantime.
      */
     private void resume(ConfState last) {
-        local.withMembership(deadlineNanos, ReplyCallbacks.<VoidResult>of(reply::done, this::fail), members -> {
+        local.withMembership(deadlineNanos, ReplyCallbackFactory.<VoidResult>of(reply::done, this::fail), members -> {
             for (ConfChangeSingle change : goal.changes()) {
                 long id = change.nodeId();
                 MemberTable.Details added = goal.updates().get(id);
                 if (role(last, id) != role(members.configuration(), id)
                         || (added != null && local.rules().additionRefusal(id, added.address(), members) != null)) {
-                    fail(ReplyCallbacks.refused("another request has changed " + MemberIds.nameOf(id) + " meanwhile"));
+                    fail(ReplyCallbackFactory.refused("another request has changed " + MemberIds.nameOf(id) + " meanwhile"));
                     return;
                 }
             }
@@ -288,7 +288,7 @@ public final class MembershipChangeRunner {
     }
 
     private void afterRelease(List<Long> ids, Runnable next) {
-        local.rules().awaitRelease(local, ids, deadlineNanos, ReplyCallbacks.of(released -> next.run(), failure -> {
+        local.rules().awaitRelease(local, ids, deadlineNanos, ReplyCallbackFactory.of(released -> next.run(), failure -> {
             if (failure.kind() == Failure.Kind.REFUSED_CONFIG && goal.changes().size() == 1) {
                 // While this change was waiting, another request promoted the demoted member again. Report a definite
                 // failure. If the outcome were reported as unknown, the sender would retry and undo that promotion.
@@ -311,7 +311,7 @@ public final class MembershipChangeRunner {
                         .toList(),
                 goal.transition(),
                 current,
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         next -> {
                             reached = next;
                             List<Long> learners = idsOf(ConfChangeType.ADD_LEARNER_NODE, goal.changes());

@@ -1,12 +1,12 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.MemberAddressTracker;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.raft.RawNode;
@@ -26,12 +26,12 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class MovedMemberAddressFinder {
     private static final int ELECTION_TIMEOUTS_PER_SEARCH = 3;
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final MemberAddressTracker contacts;
     private final LeaderRequestRouter route;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     /**
      * The addresses given at startup that the log does not assign to any member. Accessed only by the worker thread.
@@ -39,12 +39,12 @@ public final class MovedMemberAddressFinder {
     private final List<String> unassigned;
 
     public MovedMemberAddressFinder(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             MemberAddressTracker contacts,
             LeaderRequestRouter route,
             World.Worker worker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             List<String> configuredAddresses) {
         this.node = node;
         this.replica = replica;
@@ -108,7 +108,7 @@ public final class MovedMemberAddressFinder {
                                                     route,
                                                     task,
                                                     timing.requestDeadlineNanos(),
-                                                    ReplyCallbacks.ignored())
+                                                    ReplyCallbackFactory.ignored())
                                             .begin();
                                 }
                             },

@@ -1,8 +1,8 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
@@ -123,7 +123,7 @@ final class NewVoterQuorumCheck {
      * request's deadline.
      */
     static Failure retryable(String text) {
-        return ReplyCallbacks.failure(Failure.Kind.CHANGE_PENDING, text);
+        return ReplyCallbackFactory.failure(Failure.Kind.CHANGE_PENDING, text);
     }
 
     void begin() {
@@ -163,7 +163,7 @@ final class NewVoterQuorumCheck {
         local.node()
                 .status(
                         deadlineNanos,
-                        ReplyCallbacks.of(
+                        ReplyCallbackFactory.of(
                                 status -> {
                                     Status raft = status.raft();
                                     if (raft.softState().leader() != raft.id()) {
@@ -194,7 +194,7 @@ final class NewVoterQuorumCheck {
         local.node()
                 .barrier(
                         local.clock().nanoTime() + usableNanos(),
-                        ReplyCallbacks.of(this::barrierApplied, this::barrierFailed));
+                        ReplyCallbackFactory.of(this::barrierApplied, this::barrierFailed));
     }
 
     private void barrierApplied(long barrierIndex) {
@@ -291,7 +291,7 @@ final class NewVoterQuorumCheck {
         List<Long> members = VoterChange.without(lagging, change.newcomers());
         return members.isEmpty()
                 ? null
-                : describe(members, status) + ", and " + WireErrorMessagePhrase.WAITS_FOR_OTHERS.words()
+                : describe(members, status) + ", and " + ProtocolErrorPhrase.WAITS_FOR_OTHERS.words()
                         + ": start or repair each lagging member, or remove it if it does not come back";
     }
 
@@ -328,7 +328,7 @@ final class NewVoterQuorumCheck {
      */
     private void refuse(String text) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;
-        reply.failed(last ? ReplyCallbacks.failure(Failure.Kind.REFUSED_TRANSFER, text) : retryable(text));
+        reply.failed(last ? ReplyCallbackFactory.failure(Failure.Kind.REFUSED_TRANSFER, text) : retryable(text));
     }
 
     private void fail(Failure failure) {

@@ -3,14 +3,14 @@ package dev.coracle.internal.membership;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.raft.RawNode;
 import java.util.ArrayList;
@@ -43,15 +43,15 @@ public final class PeerAddressRediscovery {
 
     private static final long MAX_WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
-    private final MembershipView view;
+    private final MembershipAndLeaderTracker view;
     private final MemberRemovalHandler departure;
     private final AddressAnnouncer announcer;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     /**
      * The member addresses that were configured for this start. They may differ from the addresses stored in the data
@@ -73,15 +73,15 @@ public final class PeerAddressRediscovery {
     private long warningIntervalNanos;
 
     public PeerAddressRediscovery(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             MemberAddressTracker contacts,
-            MembershipView view,
+            MembershipAndLeaderTracker view,
             MemberRemovalHandler departure,
             AddressAnnouncer announcer,
             World.Worker worker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             List<String> configuredAddresses) {
         this.node = node;
         this.replica = replica;
@@ -188,7 +188,7 @@ public final class PeerAddressRediscovery {
     private void onAnnounced(@Nullable Throwable failure) {
         announcing.set(false);
         String text = failure == null ? "" : String.valueOf(failure.getMessage());
-        if (WireErrorMessagePhrase.NO_MEMBER.ends(text, MemberIds.nameOf(node.id()))) {
+        if (ProtocolErrorPhrase.NO_MEMBER.ends(text, MemberIds.nameOf(node.id()))) {
             departure.stopAsUnknown(text);
         }
     }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -59,7 +59,7 @@ public record RemoveLostHostTask(long id) implements LeaderTaskWithoutResult {
                 .thenApply(RpcClientUtils.decoding(address, bytes -> RemoteMemberIdentity.read(new ByteReader(bytes))))
                 .whenComplete((found, silence) -> {
                     if (id == local.node().id() || (silence == null && found.id() == id)) {
-                        reply.failed(ReplyCallbacks.refused(
+                        reply.failed(ReplyCallbackFactory.refused(
                                 MemberIds.nameOf(id) + " answers, so it is not lost: remove it in the usual way"));
                     } else {
                         local.withMembership(

@@ -1,7 +1,7 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -49,7 +49,7 @@ public record RemoveMemberTask(long id) implements LeaderTaskWithoutResult {
                 // Wait until no such replica is left.
                 local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
             } else if (lastVoter) {
-                reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(id)
+                reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(id)
                         + " is the last voter, without which there is no cluster;" + " close it instead"));
             } else {
                 new RoleChangeTask(List.of(new ConfChangeSingle(ConfChangeType.REMOVE_NODE, id)), null)

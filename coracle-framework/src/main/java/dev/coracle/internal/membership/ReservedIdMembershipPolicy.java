@@ -1,7 +1,7 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.request.MembershipChangePolicy;
 import dev.coracle.internal.state.EntryEnvelope;
@@ -23,7 +23,7 @@ public class ReservedIdMembershipPolicy implements MembershipChangePolicy {
                 .propose(
                         command,
                         deadlineNanos,
-                        ReplyCallbacks.onDone(reply, id -> reply.done(Objects.requireNonNull((Long) id))));
+                        ReplyCallbackFactory.onDone(reply, id -> reply.done(Objects.requireNonNull((Long) id))));
     }
 
     @Override

@@ -2,7 +2,7 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.Member;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -103,7 +103,7 @@ public record RoleChangeTask(
                 new MembershipChangeRunner(local, MembershipChangeRunner.Goal.of(remaining), deadlineNanos, reply);
         String refusal = refusal(members, remaining);
         if (refusal != null) {
-            reply.failed(ReplyCallbacks.refused(refusal));
+            reply.failed(ReplyCallbackFactory.refused(refusal));
         } else if (remaining.isEmpty()) {
             List<Long> learners = MembershipChangeRunner.idsOf(ConfChangeType.ADD_LEARNER_NODE, changes);
             local.rules().awaitRelease(local, learners, deadlineNanos, reply);

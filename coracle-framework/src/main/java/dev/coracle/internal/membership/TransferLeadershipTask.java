@@ -1,6 +1,6 @@
 package dev.coracle.internal.membership;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -37,9 +37,9 @@ public record TransferLeadershipTask(long target) implements LeaderTaskWithoutRe
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         local.withMembership(deadlineNanos, reply, members -> {
             if (members.configuration().voters().contains(target)) {
-                local.transferTo(target, deadlineNanos, ReplyCallbacks.withoutResult(reply));
+                local.transferTo(target, deadlineNanos, ReplyCallbackFactory.withoutResult(reply));
             } else {
-                reply.failed(ReplyCallbacks.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
+                reply.failed(ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
             }
         });
     }

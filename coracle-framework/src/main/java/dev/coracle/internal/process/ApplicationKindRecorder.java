@@ -4,7 +4,7 @@ import dev.coracle.World;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.state.ApplicationKindDetector;
 import dev.coracle.node.StorageException;
 import org.slf4j.Logger;
@@ -23,7 +23,7 @@ final class ApplicationKindRecorder {
     static void watch(
             ApplicationKindDetector replayed,
             String own,
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             DataDirectory directory,
             World.Worker worker) {
         var unused = replayed.found().thenAccept(evidence -> {

@@ -3,7 +3,7 @@ package dev.coracle.internal.process;
 import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
@@ -46,7 +46,7 @@ public interface HostStartupExtension {
             GroupMemberAssembler<?, ?, ?> root,
             MemberThreadsAndListeners resources,
             DataDirectory directory,
-            LateBoundNetwork network)
+            DeferredNetworkReference network)
             throws StartException, StorageException {}
 
     /** Returns the handler for calls to the root group, which may wrap the given default handler. */

@@ -8,19 +8,19 @@ import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.InitialMemberIdCheck;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.JoinTask;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.StorageException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -40,28 +40,28 @@ final class MemberStarter {
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final RaftNodeStarter nodeStart;
-    private final RaftNodeHolder node;
-    private final MembershipView members;
+    private final DeferredRaftNodeReference node;
+    private final MembershipAndLeaderTracker members;
     private final RootMembershipProtocol protocol;
     private final CompletableFuture<VoidResult> membershipApplied;
     private final MemberLifecycle lifecycle;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final World.Threads threads;
     private final DataDirectory directory;
     private final Runnable onNodeStarted;
 
     MemberStarter(
             RaftNodeStarter nodeStart,
-            RaftNodeHolder node,
-            MembershipView members,
+            DeferredRaftNodeReference node,
+            MembershipAndLeaderTracker members,
             RootMembershipProtocol protocol,
             CompletableFuture<VoidResult> membershipApplied,
             MemberLifecycle lifecycle,
             Caller caller,
             World.Worker worker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             World.Threads threads,
             DataDirectory directory,
             Runnable onNodeStarted) {
@@ -120,7 +120,7 @@ final class MemberStarter {
         });
         // Also stop waiting if this member stops. Stopping closes the worker thread, so the pending calls to the other
         // members would never finish.
-        BlockingWaits.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
+        BlockingWaitUtils.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
         nodeStart.requireRunning();
         if (check.confirmed().isDone()) {
             await(running);
@@ -177,7 +177,7 @@ final class MemberStarter {
                 requestAdmission(settings.seedAddresses(), deadlineNanos);
                 break;
             } catch (StartException e) {
-                boolean needsOperator = WireErrorMessagePhrase.FORMER_HOST_NEEDED.isIn(String.valueOf(e.getMessage()));
+                boolean needsOperator = ProtocolErrorPhrase.FORMER_HOST_NEEDED.isIn(String.valueOf(e.getMessage()));
                 boolean mayWait = settings.mode instanceof MemberConfiguration.Mode.Founders
                         || (needsOperator && firstDeadlineNanos - timing.nanoTime() > 0);
                 if (!mayWait || lifecycle.hasStopped() || !isTemporary(e)) {
@@ -250,7 +250,7 @@ final class MemberStarter {
     }
 
     private <T> T await(CompletableFuture<T> future) throws StartException, StorageException {
-        BlockingWaits.duringStart(threads, future);
+        BlockingWaitUtils.duringStart(threads, future);
         try {
             return future.join();
         } catch (CompletionException e) {

@@ -1,9 +1,9 @@
 package dev.coracle.internal.process;
 
-import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.member.GroupStateChangeDispatcher;
-import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.MembershipFileWriter;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
@@ -16,9 +16,9 @@ import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 final class MembershipObserver {
     private final long id;
     private final MemberAddressTracker contacts;
-    private final LateBoundNetwork network;
+    private final DeferredNetworkReference network;
     private final RootMembershipProtocol protocol;
-    private final MembershipRecorder recorder;
+    private final MembershipFileWriter recorder;
     private final DataDirectoryDowngradeGuard floor;
     private final GroupStateChangeDispatcher group;
 
@@ -28,9 +28,9 @@ final class MembershipObserver {
     MembershipObserver(
             long id,
             MemberAddressTracker contacts,
-            LateBoundNetwork network,
+            DeferredNetworkReference network,
             RootMembershipProtocol protocol,
-            MembershipRecorder recorder,
+            MembershipFileWriter recorder,
             DataDirectoryDowngradeGuard floor,
             GroupStateChangeDispatcher group) {
         this.id = id;

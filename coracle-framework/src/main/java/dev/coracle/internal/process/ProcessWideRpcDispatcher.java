@@ -8,7 +8,7 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.MemberConnectionAdmission;
-import dev.coracle.internal.member.GroupCallDispatcher;
+import dev.coracle.internal.member.GroupRpcDispatcher;
 import dev.coracle.internal.membership.JoiningNodeInfo;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RemoteMemberIdentity;
@@ -20,7 +20,7 @@ import java.nio.charset.StandardCharsets;
 
 /** Handles the calls that concern the process as a whole, and passes all other calls to the root group. */
 final class ProcessWideRpcDispatcher implements CallHandler {
-    private final GroupCallDispatcher group;
+    private final GroupRpcDispatcher group;
     private final MemberConnectionAdmission admission;
     private final DataDirectoryDowngradeGuard floor;
     private final BackupSender backups;
@@ -30,7 +30,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
     private final DataDirectory directory;
 
     ProcessWideRpcDispatcher(
-            GroupCallDispatcher group,
+            GroupRpcDispatcher group,
             MemberConnectionAdmission admission,
             DataDirectoryDowngradeGuard floor,
             BackupSender backups,
@@ -86,7 +86,7 @@ final class ProcessWideRpcDispatcher implements CallHandler {
                 default -> group.handle(from, kind, request, responder);
             }
         } catch (MalformedException | IllegalArgumentException e) {
-            GroupCallDispatcher.refuse(kind, e, responder);
+            GroupRpcDispatcher.refuse(kind, e, responder);
         }
     }
 

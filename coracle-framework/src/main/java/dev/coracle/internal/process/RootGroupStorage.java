@@ -4,7 +4,7 @@ import dev.coracle.DiskStateMachine;
 import dev.coracle.LogStoreFactory;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
-import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.CodecSchemaFile;
 import dev.coracle.internal.directory.DataDirectory;
@@ -46,7 +46,7 @@ record RootGroupStorage(
     private static final long MAX_BYTES = 1L << 50;
 
     @Override
-    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
         MemberLogAndSnapshotStores shared = hosting.rootStores(machine);
         if (shared != null) {

@@ -6,16 +6,16 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.codec.Dialect;
 import dev.coracle.internal.directory.ClusterIdentityFile;
-import dev.coracle.internal.identity.StartupRemovalCheck;
+import dev.coracle.internal.identity.RemovedMemberStartupCheck;
 import dev.coracle.internal.membership.JoinTicket;
-import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.ReserveMemberIdTask;
 import dev.coracle.internal.raftify.RaftifyJoinTicket;
 import dev.coracle.internal.request.RelayedRequest;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.rpc.StaggeredFailoverCaller;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.transport.grpc.CallException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -64,7 +64,7 @@ final class SeedAddressClient {
                 }
             }
             for (Map.Entry<String, CompletableFuture<byte[]>> call : calls.entrySet()) {
-                BlockingWaits.duringStart(world.threads(), call.getValue());
+                BlockingWaitUtils.duringStart(world.threads(), call.getValue());
                 try {
                     replies.put(call.getKey(), call.getValue().join());
                 } catch (CompletionException e) {
@@ -102,7 +102,7 @@ final class SeedAddressClient {
                             untrusted.addAndGet(error != null && RpcClientUtils.isUntrusted(error) ? 1 : 0);
                             otherKinds.addAndGet(error != null && RpcClientUtils.isOtherCluster(error) ? 1 : 0);
                         }));
-                BlockingWaits.duringStart(world.threads(), reply, stopped);
+                BlockingWaitUtils.duringStart(world.threads(), reply, stopped);
                 try {
                     return reply.join();
                 } catch (CompletionException e) {
@@ -128,7 +128,7 @@ final class SeedAddressClient {
                 }
                 CompletableFuture<Void> pause = new CompletableFuture<>();
                 worker.schedule(() -> pause.complete(null), DIALECT_RETRY_NANOS);
-                BlockingWaits.duringStart(world.threads(), pause, stopped);
+                BlockingWaitUtils.duringStart(world.threads(), pause, stopped);
             }
         } catch (IllegalArgumentException e) {
             throw new StartException(StartException.Kind.UNREACHABLE, settings.name("join") + ": " + e.getMessage(), e);
@@ -149,11 +149,11 @@ final class SeedAddressClient {
     }
 
     JoinTicket ticket(List<String> addresses, long incarnation, long deadlineNanos) throws StartException {
-        ReserveIdTask task = new ReserveIdTask(settings.clusterName, settings.ownAddress(), incarnation);
+        ReserveMemberIdTask task = new ReserveMemberIdTask(settings.clusterName, settings.ownAddress(), incarnation);
         try (Caller caller = newCaller()) {
             CompletableFuture<JoinTicket> ticket =
                     new RelayedRequest<>(caller, worker, world.clock(), addresses, task, deadlineNanos).begin();
-            return BlockingWaits.forTicket(world.threads(), ticket, stopped);
+            return BlockingWaitUtils.forTicket(world.threads(), ticket, stopped);
         }
     }
 
@@ -170,8 +170,8 @@ final class SeedAddressClient {
                 .filter(address -> !address.equals(settings.ownAddress()))
                 .toList();
         try (Caller caller = newCaller()) {
-            CompletableFuture<Boolean> removed = StartupRemovalCheck.ask(caller, others, found);
-            BlockingWaits.duringStart(world.threads(), removed, stopped);
+            CompletableFuture<Boolean> removed = RemovedMemberStartupCheck.ask(caller, others, found);
+            BlockingWaitUtils.duringStart(world.threads(), removed, stopped);
             return removed.join();
         }
     }

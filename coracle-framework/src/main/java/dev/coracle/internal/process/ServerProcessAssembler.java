@@ -21,11 +21,11 @@ import dev.coracle.internal.identity.DuplicateClusterDetector;
 import dev.coracle.internal.identity.MemberConnectionAdmission;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.member.RaftNodeStarter;
@@ -33,7 +33,7 @@ import dev.coracle.internal.membership.AddressAnnouncer;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.LogBasedMembershipProtocol;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.MembershipFileWriter;
 import dev.coracle.internal.membership.MovedMemberAddressFinder;
 import dev.coracle.internal.membership.PeerAddressRediscovery;
 import dev.coracle.internal.membership.RootMembershipProtocol;
@@ -50,7 +50,7 @@ import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
@@ -63,9 +63,9 @@ import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.version.MemberVersionRpc;
 import dev.coracle.internal.version.MemberVersions;
-import dev.coracle.internal.version.RequireVersionTask;
-import dev.coracle.internal.version.RequiredVersionRaiser;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.version.RaiseMinimumVersionTask;
+import dev.coracle.internal.version.ClusterMinimumVersionRaiser;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.Transport;
@@ -95,19 +95,19 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
     private final MemberLifecycle lifecycle;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
-    private final LateBoundNetwork network = new LateBoundNetwork();
+    private final DeferredNetworkReference network = new DeferredNetworkReference();
     private final MemberAddressTracker contacts;
     private final DataDirectoryDowngradeGuard floor;
     private final MemberVersions versions;
     private final DuplicateClusterDetector founderCheck;
-    private final MembershipRecorder recorder;
+    private final MembershipFileWriter recorder;
     private final RootMembershipProtocol protocol;
     private final BackupSender backups;
     private final LastBackupTimeRecorder lastBackup;
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final GroupMemberAssembler<C, R, S> root;
 
     /** Starts a process's components and its root group. See {@link MemberStarter#start} for when this method returns. */
@@ -210,7 +210,7 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
         timing = resources.timing;
         GroupMemberIdentity identity =
                 directory.member().withKind(settings.kind).identity();
-        node = new RaftNodeHolder(identity.id(), lifecycle);
+        node = new DeferredRaftNodeReference(identity.id(), lifecycle);
 
         long firstSequence = world.random().nextLong();
         RaftifyLibraryLogFormat raftify =
@@ -226,16 +226,16 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
                 settings, directory, world.clock(), worker, node::hasReplayed, this::wasAlwaysAlone, lifecycle::stop);
 
         RaftifyLeaderRequestForwarder forwarder = raftify == null ? null : newForwarder(raftify);
-        GroupContext.DialectRules dialect = raftify == null || forwarder == null
-                ? new GroupContext.DialectRules(
+        GroupProcessServiceProvider.DialectRules dialect = raftify == null || forwarder == null
+                ? new GroupProcessServiceProvider.DialectRules(
                         CoracleLogFormat.INSTANCE, hosting.leaderRules(), NonCoracleLeaderRequestForwarder.NONE)
-                : new GroupContext.DialectRules(raftify, new RaftifyMembershipPolicy(), forwarder);
+                : new GroupProcessServiceProvider.DialectRules(raftify, new RaftifyMembershipPolicy(), forwarder);
         GroupStorage storage = new RootGroupStorage(settings, world, directory, shape, hosting);
-        GroupContext context =
-                new RootContext(identity, dialect, storage, new RequiredVersionRaiser(floor, versionCall, timing));
+        GroupProcessServiceProvider context =
+                new RootContext(identity, dialect, storage, new ClusterMinimumVersionRaiser(floor, versionCall, timing));
         root = new GroupMemberAssembler<>(settings, resources, node, context);
 
-        recorder = new MembershipRecorder(node, root.replica(), directory, contacts, lifecycle, worker, timing);
+        recorder = new MembershipFileWriter(node, root.replica(), directory, contacts, lifecycle, worker, timing);
         protocol = raftify == null || forwarder == null ? nativeProtocol() : raftifyProtocol(raftify, forwarder);
         backups = new BackupSender(root.backups(), world.clock(), resources.backupWorker);
         lastBackup = new LastBackupTimeRecorder(
@@ -316,7 +316,7 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
             // The member was stopped during its start. The shutdown code may have run before the network existed, so
             // close the network here.
             bound.close();
-            throw BlockingWaits.stoppedDuringStart(early);
+            throw BlockingWaitUtils.stoppedDuringStart(early);
         }
         ClusterIdentityFile file = directory.change(known -> known.withAddress(advertisedAddress(known, bound)));
         bound.advertise(file.address());
@@ -427,14 +427,14 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
     }
 
     /** Provides the process's components to its root group. */
-    private final class RootContext implements GroupContext {
+    private final class RootContext implements GroupProcessServiceProvider {
         private final GroupMemberIdentity identity;
         private final DialectRules dialect;
         private final GroupStorage storage;
-        private final RequiredVersionRaiser raise;
+        private final ClusterMinimumVersionRaiser raise;
 
         RootContext(
-                GroupMemberIdentity identity, DialectRules dialect, GroupStorage storage, RequiredVersionRaiser raise) {
+                GroupMemberIdentity identity, DialectRules dialect, GroupStorage storage, ClusterMinimumVersionRaiser raise) {
             this.identity = identity;
             this.dialect = dialect;
             this.storage = storage;
@@ -487,7 +487,7 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
         }
 
         @Override
-        public RequireVersionTask.Leader versionRaise() {
+        public RaiseMinimumVersionTask.Leader versionRaise() {
             return raise;
         }
 

@@ -4,11 +4,11 @@ import dev.coracle.World;
 import dev.coracle.codec.CodecException;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberAddressTracker;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.ReplicatedState;
 import java.util.List;
 import java.util.Map;
@@ -25,28 +25,28 @@ import org.slf4j.LoggerFactory;
 public final class AddressDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
-    private final MembershipView view;
+    private final MembershipAndLeaderTracker view;
     private final RaftifyLibraryLogFormat format;
-    private final LateBoundNetwork network;
+    private final DeferredNetworkReference network;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     private final AtomicBoolean querying = new AtomicBoolean();
 
     public AddressDiscovery(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             MemberAddressTracker contacts,
-            MembershipView view,
+            MembershipAndLeaderTracker view,
             RaftifyLibraryLogFormat format,
-            LateBoundNetwork network,
+            DeferredNetworkReference network,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.node = node;
         this.replica = replica;
         this.directory = directory;

@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.MemberAddressTracker;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.MemberRemovalHandler;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
@@ -31,7 +31,7 @@ public final class MemberRemovalDetector {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final MemberAddressTracker contacts;
     private final MemberRemovalHandler departure;
@@ -43,7 +43,7 @@ public final class MemberRemovalDetector {
     private int leaderlessChecks;
 
     public MemberRemovalDetector(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             MemberAddressTracker contacts,
             MemberRemovalHandler departure,

@@ -18,18 +18,18 @@ import dev.coracle.codec.raftify.ProposeResponse;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.codec.raftify.ResultCode;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.ProposeTask;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.ChangeMembersTask;
 import dev.coracle.internal.membership.JoinTicket;
 import dev.coracle.internal.membership.LeaveJointConsensusTask;
-import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.ReserveMemberIdTask;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
@@ -62,9 +62,9 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
 
     private static final long POLL_NANOS = 5_000_000;
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
-    private final MembershipView view;
+    private final MembershipAndLeaderTracker view;
     private final LeaderRequestRouter route;
     private final CommandVersionGate gate;
     private final RootMembershipProtocol protocol;
@@ -74,9 +74,9 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
     private final MemberConfiguration<C, R, ?> settings;
 
     public RaftifyGrpcRequestHandler(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
-            MembershipView view,
+            MembershipAndLeaderTracker view,
             LeaderRequestRouter route,
             CommandVersionGate gate,
             RootMembershipProtocol protocol,
@@ -99,7 +99,7 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
     @Override
     public void requestId(RequestIdArgs args, Reply<RequestIdResponse> reply) {
         // A raftify request contains no cluster name, so assume that it is meant for this cluster.
-        LeaderTask<JoinTicket> task = new ReserveIdTask(settings.clusterName, args.raftAddr(), 0);
+        LeaderTask<JoinTicket> task = new ReserveMemberIdTask(settings.clusterName, args.raftAddr(), 0);
         sendToLeader(
                 task,
                 ticket -> {
@@ -185,7 +185,7 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
         try {
             // Decode and validate the command before proposing it, so that a command that the members cannot apply
             // never enters the log.
-            needed = ApplicationCodeGuard.check(command, settings.commands, settings::checkCommand);
+            needed = ApplicationCodeInvoker.check(command, settings.commands, settings::checkCommand);
         } catch (CommandRefusedException e) {
             answer.accept("msg: the command was refused: " + e.getMessage());
             return;
@@ -193,7 +193,7 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
             answer.accept("msg: not a valid command: " + e.getMessage());
             return;
         }
-        var outcome = ReplyCallbacks.<R>of(result -> answer.accept(""), failure -> answer.accept(failure.text()));
+        var outcome = ReplyCallbackFactory.<R>of(result -> answer.accept(""), failure -> answer.accept(failure.text()));
         LeaderTask<R> task = new ProposeTask<>(replica.format().wrap(command), settings.results);
         long deadlineNanos = deadlineNanos();
         gate.pass(
@@ -271,7 +271,7 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
     public void debugNode(Reply<DebugNodeResponse> reply) {
         localStatus.status(
                 deadlineNanos(),
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         status -> reply.done(new DebugNodeResponse(status.toJson())),
                         failure -> reply.failed(failure.text())));
     }
@@ -280,12 +280,12 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
     public void createSnapshot(Reply<Empty> reply) {
         snapshots.take(
                 deadlineNanos(),
-                ReplyCallbacks.of(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
+                ReplyCallbackFactory.of(index -> reply.done(new Empty()), failure -> reply.failed(failure.text())));
     }
 
     private <T extends @Nullable Object> void sendToLeader(
             LeaderTask<T> task, Consumer<? super T> done, Consumer<Failure> failed) {
-        new RetryingRequest<>(route, task, deadlineNanos(), ReplyCallbacks.of(done, failed)).begin();
+        new RetryingRequest<>(route, task, deadlineNanos(), ReplyCallbackFactory.of(done, failed)).begin();
     }
 
     private long deadlineNanos() {

@@ -11,7 +11,7 @@ import dev.coracle.codec.Peers;
 import dev.coracle.codec.SocketAddresses;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.world.BlockingWaits;
+import dev.coracle.internal.world.BlockingWaitUtils;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +43,7 @@ public record RaftifyJoinTicket(long id, List<Member> members) {
             SocketAddresses.parse(ownAddress);
             CompletableFuture<RequestIdResponse> response = new RaftifyRequestRetrier(caller, worker, world.clock())
                     .requestId(addresses, ownAddress, deadlineNanos);
-            ticket = of(BlockingWaits.forTicket(world.threads(), response, stopped));
+            ticket = of(BlockingWaitUtils.forTicket(world.threads(), response, stopped));
         } catch (CodecException | IllegalArgumentException e) {
             throw new StartException(StartException.Kind.REFUSED, "cannot join: " + e.getMessage(), e);
         }

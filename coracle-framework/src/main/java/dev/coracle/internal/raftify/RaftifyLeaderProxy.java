@@ -10,22 +10,22 @@ import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.ResultCode;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.ChangeMembersTask;
 import dev.coracle.internal.membership.JoinTicket;
 import dev.coracle.internal.membership.LeaveJointConsensusTask;
 import dev.coracle.internal.membership.RemoveMemberTask;
-import dev.coracle.internal.membership.ReserveIdTask;
+import dev.coracle.internal.membership.ReserveMemberIdTask;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -62,23 +62,23 @@ public final class RaftifyLeaderProxy {
     /** The delay before a transfer is requested again. raft-rs abandons a transfer after an election timeout. */
     private static final long TRANSFER_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final RaftifyLibraryLogFormat format;
     private final long id;
     private final RaftServiceClient client;
 
     public RaftifyLeaderProxy(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             MemberAddressTracker contacts,
             RetryAndDeadlineScheduler timer,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             RaftifyLibraryLogFormat format,
             long id,
             RaftServiceClient client) {
@@ -103,7 +103,7 @@ public final class RaftifyLeaderProxy {
             if (!ProposeTask.refusesEmpty(command.data, reply)) {
                 propose(command.data, deadlineNanos, (Reply<@Nullable Object>) reply);
             }
-        } else if (task instanceof ReserveIdTask request) {
+        } else if (task instanceof ReserveMemberIdTask request) {
             reserve(request.address(), deadlineNanos, (Reply<JoinTicket>) reply);
         } else if (task instanceof ChangeMembersTask request) {
             change(request.addresses(), request.changes(), deadlineNanos, (Reply<List<Long>>) reply);
@@ -114,7 +114,7 @@ public final class RaftifyLeaderProxy {
         } else if (task instanceof TransferLeadershipTask request) {
             transfer(request.target(), deadlineNanos, (Reply<VoidResult>) reply);
         } else {
-            reply.failed(ReplyCallbacks.refused("the leader runs raftify, which does not support this request"));
+            reply.failed(ReplyCallbackFactory.refused("the leader runs raftify, which does not support this request"));
         }
     }
 
@@ -164,10 +164,10 @@ public final class RaftifyLeaderProxy {
                             addresses(response.peers()),
                             ApplicationKindCompatibility.NONE));
                 } catch (CodecException e) {
-                    reply.failed(ReplyCallbacks.refused("the leader's ticket cannot be read: " + e.getMessage()));
+                    reply.failed(ReplyCallbackFactory.refused("the leader's ticket cannot be read: " + e.getMessage()));
                 }
             } else {
-                reply.failed(ReplyCallbacks.refused("the leader refused to issue a ticket: " + response.error()));
+                reply.failed(ReplyCallbackFactory.refused("the leader refused to issue a ticket: " + response.error()));
             }
         });
     }
@@ -213,7 +213,7 @@ public final class RaftifyLeaderProxy {
         }
         String text = "the leader replied " + response.resultType() + ": " + response.error();
         return switch (response.resultType()) {
-            case REJECTED -> ReplyCallbacks.refused(text);
+            case REJECTED -> ReplyCallbackFactory.refused(text);
             case WRONG_LEADER -> new Failure(Failure.Kind.NO_LEADER, id, text);
             case SUCCESS, TIMEOUT_ERROR, UNKNOWN_ERROR -> new Failure(Failure.Kind.UNKNOWN, id, text);
         };
@@ -241,7 +241,7 @@ public final class RaftifyLeaderProxy {
         if (!configuration.contains(member)) {
             reply.done(VoidResult.DONE);
         } else if (configuration.voters().stream().allMatch(voter -> voter == member)) {
-            reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(member)
+            reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(member)
                     + " is the last voter, without which there is no cluster; close it instead"));
         } else if (member == id) {
             List<Long> others = new ArrayList<>(configuration.voters());
@@ -250,7 +250,7 @@ public final class RaftifyLeaderProxy {
             transfer(
                     successor,
                     deadlineNanos,
-                    ReplyCallbacks.of(
+                    ReplyCallbackFactory.of(
                             done -> reply.failed(new Failure(
                                     Failure.Kind.NOT_LEADER,
                                     successor,
@@ -282,7 +282,7 @@ public final class RaftifyLeaderProxy {
 
     private void leaveJoint(long deadlineNanos, Reply<VoidResult> reply) {
         if (!replica.membership().configuration().isJoint()) {
-            reply.failed(ReplyCallbacks.refused("the configuration is not joint"));
+            reply.failed(ReplyCallbackFactory.refused("the configuration is not joint"));
             return;
         }
         onResponse(
@@ -301,7 +301,7 @@ public final class RaftifyLeaderProxy {
         if (target == id) {
             reply.done(VoidResult.DONE);
         } else if (!replica.membership().configuration().voters().contains(target)) {
-            reply.failed(ReplyCallbacks.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
+            reply.failed(ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(target) + " is no voter"));
         } else {
             requestTransfer(target, deadlineNanos, reply);
         }

@@ -9,13 +9,13 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MemberRemovalHandler;
-import dev.coracle.internal.membership.MembershipRecorder;
+import dev.coracle.internal.membership.MembershipFileWriter;
 import dev.coracle.internal.membership.RootMembershipProtocol;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.ReplicatedState;
@@ -32,33 +32,33 @@ import java.util.concurrent.CompletableFuture;
  * Addresses come from join tickets, from the contexts of configuration changes, and from other members.
  */
 public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final DataDirectory directory;
     private final LearnerPromoter promotion;
     private final MemberRemovalHandler departure;
-    private final MembershipRecorder recorder;
+    private final MembershipFileWriter recorder;
     private final AddressDiscovery discovery;
     private final MemberRemovalDetector removalDetector;
     private final RaftifyLeaderRequestForwarder forwarder;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final RaftifyLibraryLogFormat format;
 
     public RaftifyMembershipProtocol(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             DataDirectory directory,
             LearnerPromoter promotion,
             MemberRemovalHandler departure,
-            MembershipRecorder recorder,
+            MembershipFileWriter recorder,
             AddressDiscovery discovery,
             MemberRemovalDetector removalDetector,
             RaftifyLeaderRequestForwarder forwarder,
             Caller caller,
             World.Worker worker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             RaftifyLibraryLogFormat format) {
         this.node = node;
         this.replica = replica;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.read;
 
-import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RequestDeadlineWatchdog;
 import dev.coracle.node.Failure;
@@ -34,11 +34,11 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Req
     public void done(Long index) {
         overruns.enter(this);
         try {
-            T result = ApplicationCodeGuard.call(query, machine);
+            T result = ApplicationCodeInvoker.call(query, machine);
             if (overruns.exit(this)) {
                 pending.done(result);
             }
-        } catch (ApplicationCodeGuard.FailedException e) {
+        } catch (ApplicationCodeInvoker.FailedException e) {
             if (overruns.exit(this)) {
                 pending.threw(e);
             }
@@ -57,6 +57,6 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Req
 
     @Override
     public void overran() {
-        failed(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "the query did not return in time; it must not block"));
+        failed(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the query did not return in time; it must not block"));
     }
 }

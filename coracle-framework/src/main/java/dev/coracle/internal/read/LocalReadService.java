@@ -3,14 +3,14 @@ package dev.coracle.internal.read;
 import dev.coracle.Caller;
 import dev.coracle.Consistency;
 import dev.coracle.Member;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -34,21 +34,21 @@ public final class LocalReadService<S> {
     }
 
     private final S machine;
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final PendingRequestTracker requests;
-    private final MembershipView view;
+    private final MembershipAndLeaderTracker view;
     private final Caller caller;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     public LocalReadService(
             S machine,
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             PendingRequestTracker requests,
-            MembershipView view,
+            MembershipAndLeaderTracker view,
             Caller caller,
             RetryAndDeadlineScheduler timer,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.machine = machine;
         this.node = node;
         this.requests = requests;
@@ -117,7 +117,7 @@ public final class LocalReadService<S> {
         PendingRequestTracker.Request<@Nullable Void> pending =
                 requests.newRequest(promise, PendingRequestTracker.REQUEST_OVERHEAD_BYTES);
         if (pending.tryAdmit()) {
-            new AllMembersAppliedWaiter(node, view, caller, timing, index, deadlineNanos, new Reply<>() {
+            new AppliedIndexBarrier(node, view, caller, timing, index, deadlineNanos, new Reply<>() {
                         @Override
                         public void done(VoidResult done) {
                             pending.done(null);
@@ -147,7 +147,7 @@ public final class LocalReadService<S> {
                 if (leader != null) {
                     pending.done(leader);
                 } else {
-                    failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the leader's address is not known yet"));
+                    failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the leader's address is not known yet"));
                 }
             }
 

@@ -37,7 +37,7 @@ final class CodecSchemaBuilder {
         if (codec instanceof RecordCodec<?> records) {
             return indexOf(ResolvedJavaType.of(records.type()));
         }
-        if (codec instanceof TypeCodec any) {
+        if (codec instanceof GenericTypeValueCodec any) {
             return indexOf(any.type);
         }
         if (codec instanceof NullableCodec<?> nullable) {

@@ -1,9 +1,9 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -139,8 +139,8 @@ public final class LeaderTaskCodec {
     public static <T extends @Nullable Object> byte[] result(LeaderTask<T> task, T result, String group) {
         ByteWriter out = new ByteWriter().bool(true);
         try {
-            ApplicationCodeGuard.run(writer -> task.writeResult(result, writer), out);
-        } catch (ApplicationCodeGuard.FailedException e) {
+            ApplicationCodeInvoker.run(writer -> task.writeResult(result, writer), out);
+        } catch (ApplicationCodeInvoker.FailedException e) {
             if (result == null) {
                 return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
@@ -148,7 +148,7 @@ public final class LeaderTaskCodec {
             // For a query, report RESULT_GONE rather than UNKNOWN. The caller retries a query with an unknown outcome
             // until its deadline, and every retry would fail in the same way.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
-            return failure(ReplyCallbacks.failure(
+            return failure(ReplyCallbackFactory.failure(
                     kind, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
         }
         return out.toByteArray();

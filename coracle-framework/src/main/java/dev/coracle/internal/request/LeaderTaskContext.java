@@ -3,7 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.Caller;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.PendingLearnerPromotions;
 import dev.coracle.internal.rpc.CallKind;
@@ -58,7 +58,7 @@ public record LeaderTaskContext(
      * decide on a stale membership.
      */
     public void withMembership(long deadlineNanos, Reply<?> reply, Consumer<Membership> next) {
-        node.read(deadlineNanos, ReplyCallbacks.onDone(reply, index -> {
+        node.read(deadlineNanos, ReplyCallbackFactory.onDone(reply, index -> {
             long leader = node.view().leader();
             if (leader == node.id()) {
                 next.accept(replica.membership());
@@ -95,7 +95,7 @@ public record LeaderTaskContext(
 
     private static boolean refuses(@Nullable String reason, Reply<?> reply) {
         if (reason != null) {
-            reply.failed(ReplyCallbacks.refused(reason));
+            reply.failed(ReplyCallbackFactory.refused(reason));
         }
         return reason != null;
     }
@@ -110,7 +110,7 @@ public record LeaderTaskContext(
      * {@code NOT_LEADER} and names the new leader. Otherwise it explains why the transfer failed.
      */
     public void handOver(List<Long> voters, long deadlineNanos, Reply<?> reply) {
-        node.status(deadlineNanos, ReplyCallbacks.onDone(reply, status -> {
+        node.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
             // Consider only peers in the replicate state, which excludes peers that have just disconnected or are far
             // behind.
             List<Long> candidates = status.raft().progress().stream()
@@ -150,7 +150,7 @@ public record LeaderTaskContext(
                     node.transferLeadership(
                             target,
                             deadlineNanos,
-                            ReplyCallbacks.of(
+                            ReplyCallbackFactory.of(
                                     leader -> {
                                         work.release(this);
                                         reply.done(leader);

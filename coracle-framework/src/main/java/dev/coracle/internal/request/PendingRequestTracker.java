@@ -3,8 +3,8 @@ package dev.coracle.internal.request;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 import dev.coracle.RequestObserver;
-import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.future.RequestPromise;
@@ -127,7 +127,7 @@ public final class PendingRequestTracker {
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> withoutResult(Consumer<Reply<VoidResult>> request) {
         RequestPromise<@Nullable Void> promise = origin.newPromise();
-        request.accept(ReplyCallbacks.of(done -> promise.answer(null), failure -> promise.fail(exception(failure))));
+        request.accept(ReplyCallbackFactory.of(done -> promise.answer(null), failure -> promise.fail(exception(failure))));
         return promise;
     }
 
@@ -271,7 +271,7 @@ public final class PendingRequestTracker {
             String limit = total > maxPendingBytes
                     ? "maxPendingBytes is " + maxPendingBytes
                     : "and this group's part of the maxPendingBytes of all groups is " + share.limit() + " at present";
-            return ReplyCallbacks.failure(
+            return ReplyCallbackFactory.failure(
                     Failure.Kind.OVERLOADED, "requests of " + (total - bytes) + " bytes are pending, " + limit);
         }
 
@@ -323,7 +323,7 @@ public final class PendingRequestTracker {
         }
 
         /** Fails the request because its query threw. The member keeps running. */
-        public void threw(ApplicationCodeGuard.FailedException failure) {
+        public void threw(ApplicationCodeInvoker.FailedException failure) {
             end(RaftException.Kind.APPLICATION.name());
             promise.fail(new RaftException(
                     RaftException.Kind.APPLICATION,

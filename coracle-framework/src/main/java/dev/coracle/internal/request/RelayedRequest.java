@@ -3,7 +3,7 @@ package dev.coracle.internal.request;
 import dev.coracle.Caller;
 import dev.coracle.StartException;
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
@@ -54,7 +54,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
      * The failure to report at the deadline. An error response from a member takes precedence over a later call that
      * gets no response.
      */
-    private Failure lastFailure = ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "no member was contacted");
+    private Failure lastFailure = ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "no member was contacted");
 
     private boolean anyReplied;
 
@@ -122,7 +122,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
             var unused = caller.call(address, task.kind().number(), request, Duration.ofNanos(timeoutNanos))
                     .whenComplete((reply, error) -> worker.execute(() -> onReply(reply, error, address)));
         } catch (IllegalArgumentException e) {
-            retry(ReplyCallbacks.refused(String.valueOf(e.getMessage())), address);
+            retry(ReplyCallbackFactory.refused(String.valueOf(e.getMessage())), address);
         }
     }
 
@@ -142,7 +142,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
                 return;
             }
         } catch (MalformedException e) {
-            failure = ReplyCallbacks.failure(Failure.Kind.UNKNOWN, "the reply cannot be decoded: " + e.getMessage());
+            failure = ReplyCallbackFactory.failure(Failure.Kind.UNKNOWN, "the reply cannot be decoded: " + e.getMessage());
         }
         String text = address + ": " + failure.text();
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {

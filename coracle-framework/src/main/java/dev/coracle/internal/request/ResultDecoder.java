@@ -17,13 +17,13 @@ public interface ResultDecoder {
     /**
      * Returns a decoder that decodes results on a group's own queue, so that a blocking codec delays no other group.
      */
-    static ResultDecoder in(CodecTaskQueue queue, Clock clock) {
+    static ResultDecoder in(SerializationWorkQueue queue, Clock clock) {
         return (attempt, reply, leader) -> {
             if (!LeaderTaskCodec.isSuccess(reply)) {
                 attempt.onReply(reply, leader);
                 return;
             }
-            queue.add(new CodecTaskQueue.Task() {
+            queue.add(new SerializationWorkQueue.Task() {
                 @Override
                 public void run() {
                     if (isOverdue()) {
@@ -42,7 +42,7 @@ public interface ResultDecoder {
                 public void abandon() {
                     String text = "the codec did not decode the result in time";
                     attempt.giveUp(new Failure(
-                            Failure.Kind.TIMED_OUT, leader, isOverdue() ? text : text + ": " + CodecTaskQueue.BLOCKED));
+                            Failure.Kind.TIMED_OUT, leader, isOverdue() ? text : text + ": " + SerializationWorkQueue.BLOCKED));
                 }
             });
         };

@@ -1,8 +1,8 @@
 package dev.coracle.internal.request;
 
 import dev.coracle.Codec;
-import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.records.CodecSchema;
 import dev.coracle.internal.records.LenientResultDecoder;
 import dev.coracle.node.Failure;
@@ -40,7 +40,7 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final int MAX_REFUSALS = 10;
 
     /** The failure for an error during sending. Preallocated, because the error may be an {@code OutOfMemoryError}. */
-    private static final Failure SEND_FAILED = ReplyCallbacks.failure(
+    private static final Failure SEND_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
 
     /** The words with which all releases refuse a request that has more fields than they know. */
@@ -194,7 +194,7 @@ public final class RetryingRequest<T extends @Nullable Object>
             // never complete.
             if (route.overruns().exit(this)) {
                 String text =
-                        "the request succeeded, but its result cannot be decoded: " + ApplicationCodeGuard.describe(e);
+                        "the request succeeded, but its result cannot be decoded: " + ApplicationCodeInvoker.describe(e);
                 Failure failure = new Failure(Failure.Kind.UNKNOWN, leader, text);
                 if (written == null && LenientResultDecoder.needsShape(e)) {
                     decodeWithShape(bytes, failure);
@@ -223,7 +223,7 @@ public final class RetryingRequest<T extends @Nullable Object>
      */
     private void decodeWithShape(byte[] bytes, Failure otherwise) {
         Reply<CodecSchema> again =
-                ReplyCallbacks.of(shape -> decode(bytes, otherwise.leader(), shape), failure -> end(otherwise, false));
+                ReplyCallbackFactory.of(shape -> decode(bytes, otherwise.leader(), shape), failure -> end(otherwise, false));
         new RetryingRequest<>(route, new FetchResultSchemaTask(Codec.bytes()), deadlineNanos, again).begin();
     }
 
@@ -234,7 +234,7 @@ public final class RetryingRequest<T extends @Nullable Object>
      */
     public Reply<T> watched() {
         route.overruns().enter(this);
-        return ReplyCallbacks.<T>of(
+        return ReplyCallbackFactory.<T>of(
                 result -> {
                     if (route.overruns().exit(this)) {
                         done(result);
@@ -249,7 +249,7 @@ public final class RetryingRequest<T extends @Nullable Object>
 
     @Override
     public void overran() {
-        end(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "the codec did not decode the result in time"), false);
+        end(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the codec did not decode the result in time"), false);
     }
 
     @Override
@@ -377,7 +377,7 @@ public final class RetryingRequest<T extends @Nullable Object>
     private void expire() {
         Failure failure = lastFailure;
         if (failure == null) {
-            failure = ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the deadline passed before the request was sent");
+            failure = ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the deadline passed before the request was sent");
         } else if (failure.kind() == Failure.Kind.NOT_LEADER) {
             failure = new Failure(
                     Failure.Kind.NO_LEADER, failure.leader(), "no leader was found in time: " + failure.text());

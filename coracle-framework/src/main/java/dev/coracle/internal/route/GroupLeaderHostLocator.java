@@ -1,7 +1,7 @@
 package dev.coracle.internal.route;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.request.RequestRetryQueue;
@@ -45,7 +45,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     protected volatile String noLeaderReason = "none answers";
 
     private final String group;
-    private final RequestSenderContext sender;
+    private final RequestClockAndTimeouts sender;
     private final Map<Long, TargetMember> targets = new ConcurrentHashMap<>();
 
     /**
@@ -69,7 +69,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
      */
     private volatile @Nullable Object awaited;
 
-    protected GroupLeaderHostLocator(String group, RequestSenderContext sender, RequestRetryQueue parked) {
+    protected GroupLeaderHostLocator(String group, RequestClockAndTimeouts sender, RequestRetryQueue parked) {
         this.group = group;
         this.sender = sender;
         this.parked = parked;
@@ -112,7 +112,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
      * information.
      */
     protected final void park(RetryingRequest<?> attempt, String reason) {
-        attempt.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, describe(reason)));
+        attempt.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, describe(reason)));
         lookUp();
     }
 

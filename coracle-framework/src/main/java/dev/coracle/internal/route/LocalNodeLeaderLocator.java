@@ -3,7 +3,7 @@ package dev.coracle.internal.route;
 import dev.coracle.Caller;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Directs a member's own queries to the leader that the member's Raft node currently follows. Thread-safe. */
 public final class LocalNodeLeaderLocator implements LeaderLocator {
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final GroupAddressBook contacts;
     private final MonitoredPeerRegistry peers;
     private final TargetMember own;
@@ -23,7 +23,7 @@ public final class LocalNodeLeaderLocator implements LeaderLocator {
      * @param own the RPC client that calls the local member directly, without using the network
      */
     public LocalNodeLeaderLocator(
-            RaftNodeHolder node, GroupAddressBook contacts, MonitoredPeerRegistry peers, Caller own) {
+            DeferredRaftNodeReference node, GroupAddressBook contacts, MonitoredPeerRegistry peers, Caller own) {
         this.node = node;
         this.contacts = contacts;
         this.peers = peers;
@@ -51,7 +51,7 @@ public final class LocalNodeLeaderLocator implements LeaderLocator {
         return node.leader() == expected;
     }
 
-    private record ToLeader(RaftNodeHolder node, TargetMember target, long leader) implements RequestDestination {
+    private record ToLeader(DeferredRaftNodeReference node, TargetMember target, long leader) implements RequestDestination {
         @Override
         public boolean relays() {
             return false;

@@ -57,7 +57,7 @@ public final class MonitoredPeer {
     final PendingCalls<InFlightCall> pending = new PendingCalls<>();
 
     private final MonitoredPeerRegistry peers;
-    private final RequestSenderContext sender;
+    private final RequestClockAndTimeouts sender;
     private final Consumer<MemberList> onPing;
 
     /**

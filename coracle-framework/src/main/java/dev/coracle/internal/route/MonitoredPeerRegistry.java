@@ -9,9 +9,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** The registry of the peers to which one {@link RequestSenderContext} sends requests. Thread-safe. */
+/** The registry of the peers to which one {@link RequestClockAndTimeouts} sends requests. Thread-safe. */
 public final class MonitoredPeerRegistry {
-    public final RequestSenderContext sender;
+    public final RequestClockAndTimeouts sender;
 
     private final Caller caller;
     private final MonitoredPeer local;
@@ -20,7 +20,7 @@ public final class MonitoredPeerRegistry {
     /** The peers that are being monitored, which include every peer with a pending call. The set is its own lock. */
     private final Set<MonitoredPeer> watched = new LinkedHashSet<>();
 
-    public MonitoredPeerRegistry(RequestSenderContext sender, Caller caller) {
+    public MonitoredPeerRegistry(RequestClockAndTimeouts sender, Caller caller) {
         this.sender = sender;
         this.caller = caller;
         local = create(0, "", list -> {});

@@ -1,6 +1,6 @@
 package dev.coracle.internal.route;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.ResultDecoder;
@@ -26,7 +26,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
         public static final Limit NONE = new Limit(ByteBudget.Share.UNLIMITED, "");
     }
 
-    final RequestSenderContext sender;
+    final RequestClockAndTimeouts sender;
     final ResultDecoder results;
     final Limit limit;
 
@@ -50,7 +50,7 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
      * @param parked the requests that are waiting for a retry. {@code locator} wakes them when it learns of a leader
      */
     public RemoteRequestRouter(
-            RequestSenderContext sender,
+            RequestClockAndTimeouts sender,
             LeaderLocator locator,
             RequestRetryQueue parked,
             ResultDecoder results,
@@ -104,12 +104,12 @@ public final class RemoteRequestRouter extends LeaderRequestRouter {
             // The cluster was restored from a backup after an earlier attempt ended with an unknown outcome. Do not
             // retry, because the restored cluster cannot tell whether the old cluster applied that attempt. The caller
             // sees an unknown outcome.
-            attempt.failed(ReplyCallbacks.refused(
+            attempt.failed(ReplyCallbackFactory.refused(
                     "the cluster that may have applied the request was replaced by a restored one"));
         } else if (limit.calls.tryTake(Limit.CALL_UNITS)) {
             new InFlightCall(this, attempt, destination, nowNanos, leftNanos).send();
         } else {
-            attempt.failed(ReplyCallbacks.failure(
+            attempt.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.OVERLOADED,
                     "group \"" + limit.group + "\": " + limit.calls.limit() / Limit.CALL_UNITS
                             + " requests are pending, which is its part of the client's"));

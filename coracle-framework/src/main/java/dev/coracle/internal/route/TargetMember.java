@@ -16,7 +16,7 @@ public final class TargetMember {
     final Caller caller;
     final long clusterId;
 
-    private final RequestSenderContext sender;
+    private final RequestClockAndTimeouts sender;
 
     /**
      * The latest status that the member has reported, or null if there is none. If the status reports a slow query, the
@@ -30,7 +30,7 @@ public final class TargetMember {
      */
     private long nextAskNanos;
 
-    TargetMember(RequestSenderContext sender, MonitoredPeer peer, Caller caller, long clusterId) {
+    TargetMember(RequestClockAndTimeouts sender, MonitoredPeer peer, Caller caller, long clusterId) {
         this.sender = sender;
         this.peer = peer;
         this.caller = caller;

@@ -1,7 +1,7 @@
 package dev.coracle.internal.rpc;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.node.Failure;
@@ -94,7 +94,7 @@ public final class RpcClientUtils {
      * this RPC type.
      */
     public static boolean isUnknownKind(CallKind kind, String refusal) {
-        return WireErrorMessagePhrase.UNREADABLE_CALL.isIn(refusal, kind.number());
+        return ProtocolErrorPhrase.UNREADABLE_CALL.isIn(refusal, kind.number());
     }
 
     public static boolean isOtherCluster(Throwable error) {

@@ -213,7 +213,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public @Nullable Executor callbackExecutor;
 
     /** The event publishers, by topic name. Immutable, since copies of the settings share the map. */
-    public Map<String, PublisherRegistration<?>> publishers = Map.of();
+    public Map<String, EventPublisherRegistration<?>> publishers = Map.of();
 
     /** The first application version that uses effects, or 0 if the application has always used them. */
     public int effectsSince;

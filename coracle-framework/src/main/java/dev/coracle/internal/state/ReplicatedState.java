@@ -6,10 +6,10 @@ import dev.coracle.EntryFormatter;
 import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import dev.coracle.effects.Returned;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.node.Failure;
@@ -306,7 +306,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
             try {
                 return apply(entry, command.payload());
             } catch (CommandRefusedException e) {
-                return ReplyCallbacks.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
+                return ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage());
             }
         }
         if (envelope instanceof EntryEnvelope.InSession command) {
@@ -374,8 +374,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
      */
     private void recordResult(EntryEnvelope.InSession command, long index, R result) {
         try {
-            sessions.applied(command, index, ApplicationCodeGuard.call(encodeResult, result));
-        } catch (ApplicationCodeGuard.FailedException e) {
+            sessions.applied(command, index, ApplicationCodeInvoker.call(encodeResult, result));
+        } catch (ApplicationCodeInvoker.FailedException e) {
             if (!(e.thrown() instanceof RuntimeException)) {
                 sessions.appliedWithUnknownSize(command, index);
             } else if (result == null) {
@@ -449,7 +449,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
                     e);
         }
         if (LOG.isDebugEnabled()) {
-            String text = ApplicationCodeGuard.format(
+            String text = ApplicationCodeInvoker.format(
                     () -> formatter != null ? formatter.format(command) : payload.length + " bytes");
             LOG.debug("apply {}: {}", entry.index(), text);
         }
@@ -503,7 +503,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
                 state instanceof StateMachineSnapshotter.PinnedFiles,
                 pending != null);
         if (stateText != null && LOG.isDebugEnabled()) {
-            LOG.debug("a snapshot is taken: {}", ApplicationCodeGuard.format(stateText));
+            LOG.debug("a snapshot is taken: {}", ApplicationCodeInvoker.format(stateText));
         }
         LongConsumer onWritten = footprint.onPin();
         return new PinnedSnapshot() {
@@ -577,7 +577,7 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
         // hash cannot be compared with those of members that started hashing at an earlier index.
         hash.restore(point == null ? new AppliedEntryHashChain.Point(metadata.index(), metadata.index(), 0) : point);
         if (stateText != null && LOG.isDebugEnabled()) {
-            LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCodeGuard.format(stateText));
+            LOG.debug("the snapshot at {} is restored: {}", metadata.index(), ApplicationCodeInvoker.format(stateText));
         }
         changed(metadata.index(), head.table(), metadata.confState());
     }

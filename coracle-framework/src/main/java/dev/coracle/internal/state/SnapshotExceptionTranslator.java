@@ -1,7 +1,7 @@
 package dev.coracle.internal.state;
 
 import dev.coracle.StateMachine.PinnedState;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -30,9 +30,9 @@ public final class SnapshotExceptionTranslator {
      */
     PinnedState pin(Supplier<PinnedState> pin) {
         try {
-            return ApplicationCodeGuard.call(
+            return ApplicationCodeInvoker.call(
                     code -> Objects.requireNonNull(code.get(), "snapshot() returned null"), pin);
-        } catch (ApplicationCodeGuard.FailedException e) {
+        } catch (ApplicationCodeInvoker.FailedException e) {
             IOException failure = failed(e.thrown());
             return out -> {
                 throw failure;
@@ -58,14 +58,14 @@ public final class SnapshotExceptionTranslator {
 
     void close(PinnedState state, MemberLogger log) {
         try {
-            ApplicationCodeGuard.run(PinnedState::close, state);
-        } catch (ApplicationCodeGuard.FailedException e) {
+            ApplicationCodeInvoker.run(PinnedState::close, state);
+        } catch (ApplicationCodeInvoker.FailedException e) {
             e.log(log.named("closing a pinned state failed"));
         }
     }
 
     private IOException failed(Throwable thrown) {
-        String text = "the state machine's snapshot code threw " + ApplicationCodeGuard.describe(thrown)
+        String text = "the state machine's snapshot code threw " + ApplicationCodeInvoker.describe(thrown)
                 + ". The log keeps all commands, and grows, until a later snapshot succeeds";
         warning = text;
         return new IOException(text, thrown);

@@ -5,9 +5,9 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,14 +19,14 @@ public final class MemberReportCollector {
     private final Caller caller;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     public MemberReportCollector(
             MemberStatusProvider localStatus,
             Caller caller,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.localStatus = localStatus;
         this.caller = caller;
         this.worker = worker;
@@ -37,7 +37,7 @@ public final class MemberReportCollector {
     public void collect(long deadlineNanos, Reply<List<MemberReport>> reply) {
         localStatus.status(
                 deadlineNanos,
-                ReplyCallbacks.onDone(
+                ReplyCallbackFactory.onDone(
                         reply, status -> timer.schedule(() -> collectReports(status, deadlineNanos, reply), 0)));
     }
 

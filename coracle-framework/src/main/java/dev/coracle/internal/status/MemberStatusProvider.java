@@ -5,13 +5,13 @@ import dev.coracle.Member;
 import dev.coracle.MemberReport;
 import dev.coracle.RaftStatus;
 import dev.coracle.Usage;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.MembershipView;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -27,11 +27,11 @@ import java.util.stream.Stream;
 
 /** Collects a member's status, and its report for operators. */
 public final class MemberStatusProvider {
-    private final RaftNodeHolder node;
-    private final MembershipView view;
+    private final DeferredRaftNodeReference node;
+    private final MembershipAndLeaderTracker view;
     private final GroupStorage storage;
     private final GroupAddressBook contacts;
-    private final ActivityCounters counters;
+    private final MemberEventCounters counters;
     private final SnapshotTransferTracker transfers;
     private final List<Supplier<List<String>>> warnings;
     private final Supplier<List<Usage>> usage;
@@ -46,15 +46,15 @@ public final class MemberStatusProvider {
 
     private final Heap heap;
     private final LongSupplier sessionBytes;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final CompatibilityVersion stated;
 
     public MemberStatusProvider(
-            RaftNodeHolder node,
-            MembershipView view,
+            DeferredRaftNodeReference node,
+            MembershipAndLeaderTracker view,
             GroupStorage storage,
             GroupAddressBook contacts,
-            ActivityCounters counters,
+            MemberEventCounters counters,
             SnapshotTransferTracker transfers,
             List<Supplier<List<String>>> warnings,
             Supplier<List<Usage>> usage,
@@ -63,7 +63,7 @@ public final class MemberStatusProvider {
             Supplier<String> effectsReason,
             Heap heap,
             LongSupplier sessionBytes,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             CompatibilityVersion stated) {
         this.node = node;
         this.view = view;
@@ -88,7 +88,7 @@ public final class MemberStatusProvider {
             reply.failed(node.notRunning());
             return;
         }
-        running.status(deadlineNanos, ReplyCallbacks.onDone(reply, status -> {
+        running.status(deadlineNanos, ReplyCallbackFactory.onDone(reply, status -> {
             Status raft = status.raft();
             RaftStatus own = new RaftStatus(
                     node.id(),

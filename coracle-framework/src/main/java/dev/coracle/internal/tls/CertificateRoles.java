@@ -1,7 +1,7 @@
 package dev.coracle.internal.tls;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.transport.grpc.Connection;
@@ -179,7 +179,7 @@ public record CertificateRoles(List<String> names, String objection) {
 
     private Verdict notAMember() {
         return refused(
-                WireErrorMessagePhrase.NOT_A_MEMBERS_CERTIFICATE.words(),
+                ProtocolErrorPhrase.NOT_A_MEMBERS_CERTIFICATE.words(),
                 "the URI " + MEMBER + " and the member's host, or the URI " + MEMBER + "/ID");
     }
 

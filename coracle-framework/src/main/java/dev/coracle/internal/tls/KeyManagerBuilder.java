@@ -76,7 +76,7 @@ final class KeyManagerBuilder {
         // to reach an authority that it trusts.
         Set<X509Certificate> chain = new LinkedHashSet<>(CertificateChains.path(certificate, certificates, List.of()));
         chain.addAll(certificates);
-        return new SingleKeyManager(chain.toArray(X509Certificate[]::new), key);
+        return new FixedCertificateKeyManager(chain.toArray(X509Certificate[]::new), key);
     }
 
     private static boolean isSupported(ECPublicKey key) {

@@ -5,9 +5,9 @@ import dev.coracle.Member;
 import dev.coracle.SessionId;
 import dev.coracle.Verification;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.command.CloseSessionTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -162,7 +162,7 @@ public final class ClusterStateVerifier {
                 report.accept(prepared);
                 return;
             }
-            Reply<VoidResult> collect = ReplyCallbacks.onDone(
+            Reply<VoidResult> collect = ReplyCallbackFactory.onDone(
                     reply,
                     done -> askAll(
                             members,
@@ -280,7 +280,7 @@ public final class ClusterStateVerifier {
             return StateDigestResponse.failed("its replica does not run at its address");
         }
         boolean older = RpcClientUtils.isUnknownKind(CallKind.DIGEST, text)
-                || WireErrorMessagePhrase.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
+                || ProtocolErrorPhrase.NOT_A_MEMBERS_CERTIFICATE.isIn(text);
         return StateDigestResponse.failed(older ? "it runs an older version of Coracle" : "it refuses: " + text);
     }
 

@@ -2,11 +2,11 @@ package dev.coracle.internal.verify;
 
 import dev.coracle.StateMachine;
 import dev.coracle.World;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.internal.state.SnapshotCaptureLock;
@@ -47,7 +47,7 @@ public final class LocalStateDigester {
     private final Supplier<Membership> membership;
     private final RunningCommandTracker commands;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     /** The lock that the worker thread holds while it serializes and hashes the captured state. */
     private final ReentrantLock writing = new ReentrantLock();
@@ -70,7 +70,7 @@ public final class LocalStateDigester {
             Supplier<Membership> membership,
             RunningCommandTracker commands,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.id = id;
         this.log = log;
         this.pins = pins;
@@ -156,8 +156,8 @@ public final class LocalStateDigester {
         StateMachine.PinnedState state = pinned.getAndSet(null);
         if (state != null) {
             try {
-                ApplicationCodeGuard.run(StateMachine.PinnedState::close, state);
-            } catch (ApplicationCodeGuard.FailedException e) {
+                ApplicationCodeInvoker.run(StateMachine.PinnedState::close, state);
+            } catch (ApplicationCodeInvoker.FailedException e) {
                 e.log(log.named("closing a pinned state failed"));
             } finally {
                 permit.release();
@@ -266,9 +266,9 @@ public final class LocalStateDigester {
          */
         private boolean guarded(String action, Runnable step) {
             try {
-                ApplicationCodeGuard.run(Runnable::run, step);
+                ApplicationCodeInvoker.run(Runnable::run, step);
                 return true;
-            } catch (ApplicationCodeGuard.FailedException e) {
+            } catch (ApplicationCodeInvoker.FailedException e) {
                 if (isCancelled()) {
                     return false;
                 }

@@ -2,10 +2,10 @@ package dev.coracle.internal.version;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
@@ -20,19 +20,19 @@ import org.slf4j.LoggerFactory;
 public final class CheckpointFormatActivator {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final CommandVersionGate gate;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final AtomicBoolean explained = new AtomicBoolean();
 
     public CheckpointFormatActivator(
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             CommandVersionGate gate,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.node = node;
         this.replica = replica;
         this.gate = gate;
@@ -53,7 +53,7 @@ public final class CheckpointFormatActivator {
             gate.pass(
                     CompatibilityVersion.CHECKPOINTS,
                     timing.requestDeadlineNanos(),
-                    ReplyCallbacks.of(none -> {}, this::explain),
+                    ReplyCallbackFactory.of(none -> {}, this::explain),
                     () -> {});
         }
         worker.schedule(this::poll, timing.electionNanos());

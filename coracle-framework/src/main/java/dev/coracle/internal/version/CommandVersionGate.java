@@ -1,9 +1,9 @@
 package dev.coracle.internal.version;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandVersionGate {
     private final LeaderRequestRouter route;
-    private final RequireVersionTask.Leader leader;
+    private final RaiseMinimumVersionTask.Leader leader;
     private final LongSupplier clusterId;
     private final @Nullable MemberVersionProvider members;
 
@@ -38,7 +38,7 @@ public final class CommandVersionGate {
 
     private CommandVersionGate(
             LeaderRequestRouter route,
-            RequireVersionTask.Leader leader,
+            RaiseMinimumVersionTask.Leader leader,
             LongSupplier clusterId,
             @Nullable MemberVersionProvider members) {
         this.route = route;
@@ -48,17 +48,17 @@ public final class CommandVersionGate {
     }
 
     public static CommandVersionGate ofMember(
-            LeaderRequestRouter route, RequireVersionTask.Leader raise, MemberVersionProvider members) {
+            LeaderRequestRouter route, RaiseMinimumVersionTask.Leader raise, MemberVersionProvider members) {
         return new CommandVersionGate(route, raise, () -> 0, members);
     }
 
     public static CommandVersionGate ofClient(LeaderRequestRouter route, LongSupplier clusterId) {
-        return new CommandVersionGate(route, RequireVersionTask.OF_CLIENT, clusterId, null);
+        return new CommandVersionGate(route, RaiseMinimumVersionTask.OF_CLIENT, clusterId, null);
     }
 
     /** Decodes another process's request to require a version. */
-    public RequireVersionTask readTask(ByteReader in) throws MalformedException {
-        return RequireVersionTask.read(in, leader);
+    public RaiseMinimumVersionTask readTask(ByteReader in) throws MalformedException {
+        return RaiseMinimumVersionTask.read(in, leader);
     }
 
     /**
@@ -83,13 +83,13 @@ public final class CommandVersionGate {
         } else if (members != null && needed.level() < CompatibilityVersion.STATED_LEVEL) {
             members.unlessAnyIsOlder(needed, deadlineNanos, reply, send);
         } else {
-            Reply<VoidResult> required = ReplyCallbacks.of(
+            Reply<VoidResult> required = ReplyCallbackFactory.of(
                     done -> {
                         confirm(cluster, needed);
                         send.run();
                     },
                     failure -> reply.failed(forCommand(needed, failure)));
-            new RetryingRequest<>(route, new RequireVersionTask(needed, leader), deadlineNanos, required).begin();
+            new RetryingRequest<>(route, new RaiseMinimumVersionTask(needed, leader), deadlineNanos, required).begin();
         }
     }
 
@@ -109,8 +109,8 @@ public final class CommandVersionGate {
                     "the leader, " + MemberIds.nameOf(failure.leader())
                             + ", or the member that forwards to it runs an older Coracle");
         }
-        boolean blamesMachine = WireErrorMessagePhrase.MACHINE_ON_HEAP.isIn(failure.text())
-                || WireErrorMessagePhrase.MACHINE_ON_DISK.isIn(failure.text());
+        boolean blamesMachine = ProtocolErrorPhrase.MACHINE_ON_HEAP.isIn(failure.text())
+                || ProtocolErrorPhrase.MACHINE_ON_DISK.isIn(failure.text());
         if (needed.isFlagged() && !needed.onDisk() && blamesMachine) {
             return refusal(needed, "the leader runs an older Coracle");
         }
@@ -125,7 +125,7 @@ public final class CommandVersionGate {
      * releases handle it in the desired way: they immediately report a retryable refusal to the application.
      */
     static Failure refusal(CompatibilityVersion needed, String obstacles) {
-        return ReplyCallbacks.failure(
+        return ReplyCallbackFactory.failure(
                 Failure.Kind.REFUSED_TRANSFER,
                 "the command needs " + needed + ": " + obstacles + ". Try again when every member runs that version");
     }

@@ -4,7 +4,7 @@ import dev.coracle.StartException;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.directory.ClusterIdentityFile;
@@ -160,7 +160,7 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
             return;
         }
         additions.incrementAndGet();
-        Reply<T> counted = ReplyCallbacks.of(
+        Reply<T> counted = ReplyCallbackFactory.of(
                 result -> {
                     additions.decrementAndGet();
                     reply.done(result);
@@ -181,9 +181,9 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
             if (obstacles.isEmpty()) {
                 change.accept(counted);
             } else if (answers.values().stream().anyMatch(answer -> answer.isOlderThan(floor))) {
-                counted.failed(ReplyCallbacks.refused(text + ": upgrade it before it joins"));
+                counted.failed(ReplyCallbackFactory.refused(text + ": upgrade it before it joins"));
             } else {
-                counted.failed(ReplyCallbacks.failure(Failure.Kind.CHANGE_PENDING, text));
+                counted.failed(ReplyCallbackFactory.failure(Failure.Kind.CHANGE_PENDING, text));
             }
         });
     }

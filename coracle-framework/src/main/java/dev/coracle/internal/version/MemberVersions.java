@@ -7,11 +7,11 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.local.MemberAddressTracker;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the version that each other member last reported. A member may have been rolled back since, so
- * {@link RequiredVersionRaiser} does not rely on these values. Thread-safe.
+ * {@link ClusterMinimumVersionRaiser} does not rely on these values. Thread-safe.
  */
 public final class MemberVersions implements MemberVersionProvider {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -47,14 +47,14 @@ public final class MemberVersions implements MemberVersionProvider {
 
     private final CompatibilityVersion own;
     private final boolean usesLevels;
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final Supplier<Membership> membership;
     private final DataDirectory directory;
     private final MemberAddressTracker contacts;
     private final MemberVersionRpc calls;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     private final Map<Long, CompatibilityVersion> stated = new ConcurrentHashMap<>();
     private final Map<Long, CompletableFuture<MemberVersionRpc.Answer>> asking = new ConcurrentHashMap<>();
@@ -64,14 +64,14 @@ public final class MemberVersions implements MemberVersionProvider {
 
     public MemberVersions(
             MemberConfiguration<?, ?, ?> settings,
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             Supplier<Membership> membership,
             DataDirectory directory,
             MemberAddressTracker contacts,
             MemberVersionRpc calls,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.own = settings.version();
         this.usesLevels = settings.commandLevel != null;
         this.node = node;

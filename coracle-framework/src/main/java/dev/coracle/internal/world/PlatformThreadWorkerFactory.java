@@ -31,9 +31,9 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
      * The thread pool for callbacks. It is shared by the whole process rather than owned by a member or client, because
      * a callback may still have to run after its member or client has been closed.
      */
-    private static final Executor CALLBACKS = new CallbackPool("coracle-callback", POOL_THREADS, WATCHER);
+    private static final Executor CALLBACKS = new CallbackThreadPool("coracle-callback", POOL_THREADS, WATCHER);
 
-    private static final Executor STEPS = new CallbackPool("coracle-step", POOL_THREADS, WATCHER);
+    private static final Executor STEPS = new CallbackThreadPool("coracle-step", POOL_THREADS, WATCHER);
 
     /** The threads of task handlers. The number of threads is limited by the callers, for each type of task. */
     private static final Executor TASK_HANDLERS = new ThreadPoolExecutor(

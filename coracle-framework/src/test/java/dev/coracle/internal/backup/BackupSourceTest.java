@@ -7,7 +7,7 @@ import dev.coracle.Internals;
 import dev.coracle.Journal;
 import dev.coracle.Raft;
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.process.Hosts;
 import dev.coracle.node.StorageException;
@@ -47,7 +47,7 @@ class BackupSourceTest {
                 CompletableFuture<BackupSource.Opened> opened = new CompletableFuture<>();
                 source.open(
                         engine.requests().deadline(Cluster.PATIENCE),
-                        ReplyCallbacks.onDone(ReplyCallbacks.ignored(), opened::complete),
+                        ReplyCallbackFactory.onDone(ReplyCallbackFactory.ignored(), opened::complete),
                         opened::completeExceptionally);
                 opened.get().source().close();
                 assertThat(opened.get().head().lastIndex()).isGreaterThanOrEqualTo(index);

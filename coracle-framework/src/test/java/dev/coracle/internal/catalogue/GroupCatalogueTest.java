@@ -124,7 +124,7 @@ class GroupCatalogueTest {
         };
         apply.accept(new GroupCatalogueCommand.Place(
                 new GroupCatalogueCommand.Declare(List.of(new GroupDeclaration("few", 0, COUNTER, 0)), 9),
-                Map.of("few", new GroupHostLayout(List.of(1L, 2L), new ReplicaAssignment(2, 2, 2, 0)))));
+                Map.of("few", new DesiredGroupHosts(List.of(1L, 2L), new ReplicaAssignment(2, 2, 2, 0)))));
         apply.accept(move(4));
         apply.accept(
                 new GroupCatalogueCommand.Settle(List.of(new GroupCatalogueCommand.Settle.Report("few", 13, true))));
@@ -135,7 +135,7 @@ class GroupCatalogueTest {
     private GroupCatalogueCommand move(long target) {
         return new GroupCatalogueCommand.Rearrange(List.of(new GroupCatalogueCommand.Rearrange.Step(
                 catalogue.state().group("few"),
-                new GroupHostLayout(List.of(2L, target), new ReplicaAssignment(2, 2, 2, target)))));
+                new DesiredGroupHosts(List.of(2L, target), new ReplicaAssignment(2, 2, 2, target)))));
     }
 
     /** The files of {@code catalogue-2} were written when assignments were introduced. Never write them again. */

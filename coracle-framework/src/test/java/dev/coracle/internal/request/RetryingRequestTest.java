@@ -13,7 +13,7 @@ import dev.coracle.Member;
 import dev.coracle.RaftException;
 import dev.coracle.SessionId;
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.command.SessionSequenceWindow;
@@ -230,7 +230,7 @@ class RetryingRequestTest {
                 script,
                 new ProposeTask<>(new byte[1], Codec.int64()),
                 1_000_000_000,
-                ReplyCallbacks.of(replies::add, failure -> replies.add(failure.certainty())));
+                ReplyCallbackFactory.of(replies::add, failure -> replies.add(failure.certainty())));
 
         assertThat(catchThrowable(attempt::begin)).isInstanceOf(OutOfMemoryError.class);
         script.interrupted.onReply(RESULT, 1);

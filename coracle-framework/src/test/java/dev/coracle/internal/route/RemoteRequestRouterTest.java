@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Caller;
 import dev.coracle.Codec;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -106,9 +106,9 @@ class RemoteRequestRouterTest {
                 return 0;
             }
         };
-        RequestSenderContext.Timer later =
+        RequestClockAndTimeouts.Timer later =
                 (task, delayNanos) -> timer.add(new Due(nowNanos + delayNanos, tasks++, task));
-        RequestSenderContext sender = new RequestSenderContext(
+        RequestClockAndTimeouts sender = new RequestClockAndTimeouts(
                 clock, 10 * MonitoredPeer.TICK_NANOS, later, () -> false, () -> null, true, Runnable::run);
         return new MonitoredPeerRegistry(sender, new Caller() {
             @Override
@@ -151,7 +151,7 @@ class RemoteRequestRouterTest {
                         route,
                         task,
                         nowNanos + TimeUnit.MINUTES.toNanos(1),
-                        ReplyCallbacks.of(result -> {}, failures::add))
+                        ReplyCallbackFactory.of(result -> {}, failures::add))
                 .begin();
     }
 
@@ -229,7 +229,7 @@ class RemoteRequestRouterTest {
         run(3);
         leader = 2;
 
-        sent.get(0).reply.complete(LeaderTaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, "late")));
+        sent.get(0).reply.complete(LeaderTaskCodec.failure(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "late")));
         run(20);
 
         assertThat(addresses()).containsExactly("host1");
@@ -240,7 +240,7 @@ class RemoteRequestRouterTest {
     void aQueryIsRelayedOnlyAfterAReplicaHasNamedTheLeaderThatIsOutOfReach() {
         silent.add("host1");
         query();
-        sent.get(0).reply.complete(LeaderTaskCodec.failure(ReplyCallbacks.refused("no")));
+        sent.get(0).reply.complete(LeaderTaskCodec.failure(ReplyCallbackFactory.refused("no")));
         run(20);
 
         query();
@@ -321,7 +321,7 @@ class RemoteRequestRouterTest {
     @Test
     void aHostThatIsNoLongerUsedIsNoLongerPinged() {
         query();
-        sent.get(0).reply.complete(LeaderTaskCodec.failure(ReplyCallbacks.refused("no")));
+        sent.get(0).reply.complete(LeaderTaskCodec.failure(ReplyCallbackFactory.refused("no")));
 
         run(200);
 

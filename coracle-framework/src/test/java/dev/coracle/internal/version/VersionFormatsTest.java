@@ -13,7 +13,7 @@ import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.ClusterIdentity;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.FileDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,7 +56,7 @@ class VersionFormatsTest {
             public void close() {}
         };
         MemberVersionRpc call =
-                new MemberVersionRpc(node, new RetryAndDeadlineScheduler(idle), new MemberTiming(() -> 0, 1, 10, 50));
+                new MemberVersionRpc(node, new RetryAndDeadlineScheduler(idle), new MemberClockAndTimeouts(() -> 0, 1, 10, 50));
         MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
         assertThat(HEX.formatHex(answer.encode())).startsWith(reply);
@@ -88,7 +88,7 @@ class VersionFormatsTest {
     @Test
     void aRequirementOfLevel5MayHaveLostItsFlagInAnOlderRelay() throws Exception {
         for (String request : List.of("000000050000000700", "0000000500000007")) {
-            assertThat(RequireVersionTask.read(new ByteReader(HEX.parseHex(request)), null)
+            assertThat(RaiseMinimumVersionTask.read(new ByteReader(HEX.parseHex(request)), null)
                             .version())
                     .isEqualTo(new CompatibilityVersion(5, false, 7));
         }
@@ -97,12 +97,12 @@ class VersionFormatsTest {
     @Test
     void theCallThatRequiresAVersion() throws Exception {
         byte[] request = HEX.parseHex("00" + "0000000000000009" + "0000000300000007");
-        RequireVersionTask task = new RequireVersionTask(VERSION, null);
+        RaiseMinimumVersionTask task = new RaiseMinimumVersionTask(VERSION, null);
         assertThat(task.kind().number()).isEqualTo(51);
         assertThat(LeaderTaskCodec.request(task, false, 9)).isEqualTo(request);
         ByteReader in = new ByteReader(request);
         assertThat(LeaderTaskCodec.Head.read(in)).isEqualTo(new LeaderTaskCodec.Head(false, false, 9));
-        assertThat(RequireVersionTask.read(in, null)).isEqualTo(task);
+        assertThat(RaiseMinimumVersionTask.read(in, null)).isEqualTo(task);
     }
 
     @Test

@@ -8,7 +8,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupMetadataMap;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.raft.ConfState;
 import java.util.List;
@@ -34,7 +34,7 @@ final class CatalogueCost {
 
     private final List<GroupCatalogue> catalogues =
             Stream.generate(GroupCatalogue::new).limit(HOSTS.size()).toList();
-    private final HostPlacementInfoSet survey = new HostPlacementInfoSet(
+    private final HostZonesAndCapacities survey = new HostZonesAndCapacities(
             HOSTS,
             HOSTS.stream()
                     .collect(Collectors.toMap(

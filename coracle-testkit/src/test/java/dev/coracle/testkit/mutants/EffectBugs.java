@@ -81,7 +81,7 @@ final class EffectBugs {
             new Mutant(
                     "a full group takes no messages",
                     "EFFECTS_COMPLETE",
-                    "internal/effects/leader/IncomingMessageHandler.java",
+                    "internal/effects/leader/InterGroupMessageReceiver.java",
                     "limits.fill() > delivery.fill()",
                     "true"));
 

@@ -360,7 +360,7 @@ final class HarnessBugs {
             new Mutant(
                     "an Error of a query stops the member",
                     SERVES,
-                    "internal/application/ApplicationCodeGuard.java",
+                    "internal/application/ApplicationCodeInvoker.java",
                     "return code.apply(argument);\n        } catch (Throwable thrown) {",
                     "return code.apply(argument);\n        } catch (RuntimeException thrown) {"),
             new Mutant(

@@ -33,7 +33,7 @@ final class HostBugs {
             new Mutant(
                     "a full disk stops a host that records its members",
                     "FULL_DISKS_WAIT",
-                    "internal/membership/MembershipRecorder.java",
+                    "internal/membership/MembershipFileWriter.java",
                     "directory.isFull() &&",
                     "!directory.isFull() &&"),
             new Mutant(

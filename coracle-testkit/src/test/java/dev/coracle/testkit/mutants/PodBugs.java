@@ -12,7 +12,7 @@ final class PodBugs {
             new Mutant(
                     "a silent founder counts as empty",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/BootstrapProbeRound.java",
+                    "internal/identity/ClusterDiscoveryResponses.java",
                     "return unknown.reason();",
                     "return \"\";"),
             new Mutant(
@@ -26,7 +26,7 @@ final class PodBugs {
             new Mutant(
                     "empty founders ignore the calls of later pods",
                     "ONE_DIRECTORY_AN_ID",
-                    "internal/identity/BootstrapPortHandler.java",
+                    "internal/identity/BootstrapProbeResponder.java",
                     "suspect(caller.address());",
                     ""));
 

@@ -12,7 +12,7 @@ import dev.coracle.entities.internal.format.ParkedJobId;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.json.ExportLineJson;
+import dev.coracle.entities.internal.json.ExportLineJsonMapper;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +41,7 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                                 key,
                                 new ExportImportRequest.ShowEntity(status.version(), key),
                                 answer -> ExportImportRequest.Step.CODEC.decode(answer.orThrow()))
-                        .thenApply(step -> new ExportLineJson(status.schemas()).toStrings(step.items())));
+                        .thenApply(step -> new ExportLineJsonMapper(status.schemas()).toStrings(step.items())));
     }
 
     @Override

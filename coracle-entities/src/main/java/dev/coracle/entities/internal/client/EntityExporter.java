@@ -9,7 +9,7 @@ import dev.coracle.entities.internal.format.ExportLine;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRowPage;
-import dev.coracle.entities.internal.json.ExportLineJson;
+import dev.coracle.entities.internal.json.ExportLineJsonMapper;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayDeque;
@@ -60,8 +60,8 @@ public final class EntityExporter {
             requireCompleteFreeze();
         }
         Status first = statuses.get(0);
-        ExportLineJson json = new ExportLineJson(first.schemas());
-        try (JsonGenerator out = ExportLineJson.newGenerator(file)) {
+        ExportLineJsonMapper json = new ExportLineJsonMapper(first.schemas());
+        try (JsonGenerator out = ExportLineJsonMapper.newGenerator(file)) {
             json.write(
                     new ExportLine.Header(
                             ExportLine.Header.VERSION,
@@ -92,7 +92,7 @@ public final class EntityExporter {
         return new EntityTransfer.Summary(items, freeze != null);
     }
 
-    private void writeItems(long version, ExportLineJson json, JsonGenerator out, LongConsumer progress)
+    private void writeItems(long version, ExportLineJsonMapper json, JsonGenerator out, LongConsumer progress)
             throws IOException {
         Queue<ShardPages> open = new PriorityQueue<>(
                 Comparator.comparing((ShardPages pages) -> pages.page.getFirst().row(), Arrays::compareUnsigned)

@@ -10,7 +10,7 @@ import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardFence.Import;
 import dev.coracle.entities.internal.format.ShardFence.Phase;
 import dev.coracle.entities.internal.format.ShardRequest;
-import dev.coracle.entities.internal.json.ExportLineJson;
+import dev.coracle.entities.internal.json.ExportLineJsonMapper;
 import dev.coracle.entities.internal.json.JsonInput;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +40,7 @@ public final class EntityImporter {
     private final long runId;
     private final JsonInput in;
     private final List<Status> before;
-    private final ExportLineJson json;
+    private final ExportLineJsonMapper json;
 
     /** Prepares an import. {@code runId} must be a random number. */
     public EntityImporter(ExportImportRequestSender shards, InputStream file, long runId) throws IOException {
@@ -48,7 +48,7 @@ public final class EntityImporter {
         this.runId = runId;
         in = new JsonInput(file);
         before = shards.statuses();
-        json = new ExportLineJson(before.get(0).schemas());
+        json = new ExportLineJsonMapper(before.get(0).schemas());
     }
 
     public EntityTransfer.Summary run(boolean allowsUnfrozen, LongConsumer progress) throws IOException {

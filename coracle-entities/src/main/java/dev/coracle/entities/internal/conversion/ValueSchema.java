@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.conversion;
 
 import dev.coracle.Codec;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -33,12 +33,12 @@ public final class ValueSchema {
         this.bytes = bytes;
         this.type = type;
         id = hash(bytes);
-        shape = ValueTypeFormat.encodeShape(type);
+        shape = SchemaSerializer.encodeShape(type);
         values = Codec.ofShape(shape);
     }
 
     public static ValueSchema of(ValueType type) {
-        return new ValueSchema(ValueTypeFormat.encode(type), type);
+        return new ValueSchema(SchemaSerializer.encode(type), type);
     }
 
     /**
@@ -47,7 +47,7 @@ public final class ValueSchema {
      * @throws IllegalArgumentException if the bytes are corrupt
      */
     public static ValueSchema decode(byte[] bytes) {
-        return new ValueSchema(bytes, ValueTypeFormat.decode(bytes));
+        return new ValueSchema(bytes, SchemaSerializer.decode(bytes));
     }
 
     /** Returns the schema that has the given ID, and decodes the schema only if it is not cached. */
@@ -64,13 +64,13 @@ public final class ValueSchema {
     }
 
     /** Returns the schema of a value that has an inline tag. */
-    public static ValueSchema of(TaggedValue inline) {
+    public static ValueSchema of(SchemaTaggedValue inline) {
         return withId(inline.schemaId(), inline::schema);
     }
 
     /** Returns an encoded value of this schema with a tag that contains the whole schema. */
     public byte[] inline(byte[] value) {
-        return TaggedValue.inline(id, bytes, value);
+        return SchemaTaggedValue.inline(id, bytes, value);
     }
 
     /** Returns a 64-bit hash that is never 0. */

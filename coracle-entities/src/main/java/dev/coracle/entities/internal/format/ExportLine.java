@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One line of an export file. <b>The names of these records and of their components are the file's format.</b> A
- * component of type {@code byte[]} is a {@link TaggedValue}, which the file contains as JSON.
+ * component of type {@code byte[]} is a {@link SchemaTaggedValue}, which the file contains as JSON.
  *
  * <p>To add a kind of item, add a record here, read it in {@code ShardExporter}, and store and clear it in
- * {@code ShardImporter}. If it has a new kind of value, also extend {@code ExportLineJson.roleOf}.
+ * {@code ShardImporter}. If it has a new kind of value, also extend {@code ExportLineJsonMapper.roleOf}.
  */
 public sealed interface ExportLine {
     Codec<ExportLine> CODEC = Codec.records(ExportLine.class);

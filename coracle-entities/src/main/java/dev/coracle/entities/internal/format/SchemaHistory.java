@@ -8,7 +8,7 @@ import java.util.Map;
  * The row that lists the schemas with which a shard's values were written. Each schema itself has a row of its own.
  *
  * @param current the ID of the version of the application's types that led the shard last, or 0 if there is none
- * @param isTagged whether leaders write values with {@linkplain TaggedValue tags}
+ * @param isTagged whether leaders write values with {@linkplain SchemaTaggedValue tags}
  * @param versions the IDs of all versions that have led the shard, in the order in which they first did
  * @param retiredVersions the IDs of the versions whose values a migration has rewritten
  * @param tables maps each name that a table has ever had to the name in the keys of that table's rows

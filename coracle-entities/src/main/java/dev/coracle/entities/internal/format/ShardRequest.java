@@ -28,7 +28,7 @@ public sealed interface ShardRequest
 
     /**
      * A request that identifies the schema with which the caller will decode the response. A command or query in the
-     * request has an inline {@linkplain TaggedValue tag}. Releases before level 9 neither send nor accept that form, and
+     * request has an inline {@linkplain SchemaTaggedValue tag}. Releases before level 9 neither send nor accept that form, and
      * use a {@link #schema} of 0 and no tag instead.
      */
     interface Versioned extends DecidingStateMachine.Downgradable<ShardRequest> {
@@ -53,12 +53,12 @@ public sealed interface ShardRequest
 
         @Override
         public ShardRequest forOlderLeader() {
-            return new Call(key, new TaggedValue(command).value(), shape, requestKey, 0);
+            return new Call(key, new SchemaTaggedValue(command).value(), shape, requestKey, 0);
         }
 
         @Override
         public String className() {
-            return new TaggedValue(command).className();
+            return new SchemaTaggedValue(command).className();
         }
     }
 
@@ -72,12 +72,12 @@ public sealed interface ShardRequest
 
         @Override
         public ShardRequest forOlderLeader() {
-            return new Ask(key, new TaggedValue(query).value(), shape, 0);
+            return new Ask(key, new SchemaTaggedValue(query).value(), shape, 0);
         }
 
         @Override
         public String className() {
-            return new TaggedValue(query).className();
+            return new SchemaTaggedValue(query).className();
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.internal.conversion.ValueConversion;
-import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.SchemaHistory;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -41,14 +41,14 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
     }
 
     private static CommandFingerprint asSent(byte[] request, ShardSchemas schemas) {
-        TaggedValue tagged = new TaggedValue(request);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(request);
         String role = tagged.isTagged() ? "" : ShardSchemas.roleOfRequest(request);
         return new CommandFingerprint(tagged.value(), schemas.writerOf(tagged, role, schemas.own.requests.schema));
     }
 
     /** Returns true if a request is a retry of the command whose outcome is stored. */
     static boolean isRetry(byte[] request, RowValueFormats.Kept kept, ShardSchemas schemas) {
-        TaggedValue tagged = new TaggedValue(request);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(request);
         boolean hasSameSchema =
                 kept.commandSchema() == 0 || !tagged.isTagged() || kept.commandSchema() == tagged.schemaId();
         if (hasSameSchema && checksum(tagged.value()) == kept.fingerprint()) {
@@ -79,7 +79,7 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
         if (original == null || !original.type.fields.get(0).matches(schema.type.fields.get(0))) {
             return false;
         }
-        ValueConversion conversion = new ValueConversion(schema.type, original.type, Mode.LENIENT, List.of());
+        SchemaToSchemaValueConverter conversion = new SchemaToSchemaValueConverter(schema.type, original.type, Mode.LENIENT, List.of());
         return !conversion.isComplete()
                 || checksum(conversion.convert(command, schema, original)) == kept.fingerprint();
     }

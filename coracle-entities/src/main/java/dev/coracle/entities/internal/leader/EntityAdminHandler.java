@@ -45,7 +45,7 @@ record EntityAdminHandler(
         UncommittedBatchState batch,
         TimerAndMessageQueue jobs,
         EntityHandlerRunner<?> rules,
-        CommandPauseRegistry paused) {
+        PausedCommandFilter paused) {
     private static final int MAX_LISTED = 100;
     private static final int MAX_STATE_CHARS = 16_000;
     private static final int MAX_COMMAND_CHARS = 1_000;
@@ -84,7 +84,7 @@ record EntityAdminHandler(
         if (request instanceof ShardRequest.Migrate) {
             return schemas.usesTags()
                     ? new ShardResponse(
-                            MigrationProgress.CODEC.encode(new StoredValueRewriter(schemas, batch).step(turn)),
+                            MigrationProgress.CODEC.encode(new SchemaMigrationStep(schemas, batch).step(turn)),
                             null,
                             null)
                     : levelTooLow("migrating", "would not read the rewritten values");

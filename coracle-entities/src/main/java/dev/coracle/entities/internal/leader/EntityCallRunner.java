@@ -8,7 +8,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.rule.CommandChangeBuffer;
 import dev.coracle.entities.internal.rule.EntityHandlerRunner;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -129,7 +129,7 @@ final class EntityCallRunner {
                 row,
                 RowValueFormats.KEPT.encode(new RowValueFormats.Kept(
                         command.checksum(),
-                        usesTags ? outcome.value() : new TaggedValue(outcome.value()).value(),
+                        usesTags ? outcome.value() : new SchemaTaggedValue(outcome.value()).value(),
                         outcome.problem(),
                         usesTags ? command.schema().id : 0,
                         null)));

@@ -1,12 +1,12 @@
 package dev.coracle.entities.internal.leader;
 
-import dev.coracle.entities.internal.conversion.ValueConversion;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -36,7 +36,7 @@ record ResponseEncoder(
     /** Returns the response that contains the result of a request that has run, or that was recognized as a retry. */
     static ShardResponse answerWithResult(
             ShardSchemas schemas, ShardRequest.Versioned caller, byte[] request, byte[] result) {
-        TaggedValue tagged = new TaggedValue(result);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(result);
         if (caller.schema() != 0 && caller.schema() == tagged.schemaId()) {
             return new ShardResponse(tagged.value(), null, null);
         }
@@ -67,7 +67,7 @@ record ResponseEncoder(
     }
 
     byte[] encode(byte[] stored) {
-        TaggedValue value = new TaggedValue(stored);
+        SchemaTaggedValue value = new SchemaTaggedValue(stored);
         ValueSchema untagged = untagged();
         if (!value.isTagged() && (caller.schema() == 0 || untagged == null)) {
             return stored;
@@ -78,7 +78,7 @@ record ResponseEncoder(
         }
         return untagged == null || untagged.id == writer.id
                 ? value.value()
-                : new ValueConversion(writer.type, untagged.type, ValueConversion.Mode.LENIENT, List.of())
+                : new SchemaToSchemaValueConverter(writer.type, untagged.type, SchemaToSchemaValueConverter.Mode.LENIENT, List.of())
                         .convert(value.value(), writer, untagged);
     }
 

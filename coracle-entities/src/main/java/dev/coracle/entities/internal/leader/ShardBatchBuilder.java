@@ -44,14 +44,14 @@ public final class ShardBatchBuilder {
     private static final long PAUSE_MILLIS = 1000;
 
     private final ShardSchemas schemas;
-    private final SchemaRecorder recorder;
+    private final SchemaHistoryWriter recorder;
     private final String group;
     private final EntityHandlerRunner<?> rules;
     private final ServiceAndTaskHandlerRegistry services;
     private final ShardTaskRunner tasks;
     private final RowSource applied;
-    private final PoisonJobCoordinator neighbours;
-    private @Nullable PoisonJobSuspectTracker suspects;
+    private final CrossShardPoisonJobTracker neighbours;
+    private @Nullable CrashSuspectTracker suspects;
     private JobQueueScanCursors positions = new JobQueueScanCursors();
 
     /** A counter that rotates which kind of work goes first, so that one kind cannot fill every batch. */
@@ -64,9 +64,9 @@ public final class ShardBatchBuilder {
             ServiceAndTaskHandlerRegistry services,
             ShardTaskRunner tasks,
             RowSource applied,
-            PoisonJobCoordinator neighbours) {
+            CrossShardPoisonJobTracker neighbours) {
         this.schemas = schemas;
-        recorder = new SchemaRecorder(schemas, group);
+        recorder = new SchemaHistoryWriter(schemas, group);
         this.group = group;
         this.rules = rules;
         this.services = services;
@@ -85,7 +85,7 @@ public final class ShardBatchBuilder {
             return batch.bytes() > 0 ? Optional.of(batch.toBatch()) : Optional.empty();
         }
         TimerAndMessageQueue queue = new TimerAndMessageQueue(batch);
-        CommandPauseRegistry paused = new CommandPauseRegistry(batch, neighbours.pausedInSetOf(group), schemas.own);
+        PausedCommandFilter paused = new PausedCommandFilter(batch, neighbours.pausedInSetOf(group), schemas.own);
         EntityCallRunner calls = new EntityCallRunner(
                 turn, batch, rules, new EntityAdminHandler(schemas, group, batch, queue, rules, paused), schemas);
         boolean isClosed = batch.fence.isClosed();
@@ -99,7 +99,7 @@ public final class ShardBatchBuilder {
         long wakeMillis = paused.names.isEmpty() ? Long.MAX_VALUE : batch.nowMillis + PAUSE_MILLIS;
         if (!turn.isHeld() && !isClosed) {
             if (suspects == null || suspects.term != turn.term()) {
-                suspects = new PoisonJobSuspectTracker(turn.term(), head, batch.nowMillis);
+                suspects = new CrashSuspectTracker(turn.term(), head, batch.nowMillis);
                 positions = new JobQueueScanCursors();
             }
             positions.restore(queue, head.basis(), paused.names, services, turn);
@@ -148,7 +148,7 @@ public final class ShardBatchBuilder {
      * suspect in the batch, so that the suspect runs alone in the next batch.
      */
     private boolean addJobs(TimerAndMessageRunner jobs, List<BooleanSupplier> sources) {
-        PoisonJobSuspectTracker term = jobs.suspects();
+        CrashSuspectTracker term = jobs.suspects();
         long nowMillis = jobs.batch().nowMillis;
         if (term.holdsAllJobs(jobs.turn())) {
             return false;

@@ -11,7 +11,7 @@ import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
@@ -232,7 +232,7 @@ final class ShardExporter {
                 () -> new ExportLine.Row(
                         key,
                         table,
-                        TaggedValue.byId(
+                        SchemaTaggedValue.byId(
                                 codecs.keys().schema.id, codecs.keys().plain.encode(rowKey)),
                         current(codecs.rows(), row.value(), () -> schemas.decodeRow(table, row.value()))));
     }
@@ -288,7 +288,7 @@ final class ShardExporter {
         byte[] refund = letter.refund();
         if (refund != null && letter.fromType().equals(schemas.own.typeName)) {
             refund = sentCommand(refund);
-        } else if (refund != null && schemas.usesTags() && !new TaggedValue(refund).isTagged()) {
+        } else if (refund != null && schemas.usesTags() && !new SchemaTaggedValue(refund).isTagged()) {
             throw new IllegalArgumentException(
                     "its compensating command was sent before level 9. Let the message run, or discard it");
         }
@@ -306,20 +306,20 @@ final class ShardExporter {
 
     /** Leaves a message's command in its sender's schema, because only a later version may be able to read it. */
     private byte[] sentCommand(byte[] command) {
-        return new TaggedValue(command).isInline() ? command : command(command);
+        return new SchemaTaggedValue(command).isInline() ? command : command(command);
     }
 
     private byte[] command(byte[] stored) {
         Object command = schemas.decodeRequest(stored);
-        return TaggedValue.byId(
+        return SchemaTaggedValue.byId(
                 schemas.own.classOf(command).schema().id,
                 schemas.type.requests().encode(command));
     }
 
     private static byte[] current(VersionedCodec codec, byte[] stored, Supplier<Object> decoder) {
-        return new TaggedValue(stored).schemaId() == codec.schema.id
+        return new SchemaTaggedValue(stored).schemaId() == codec.schema.id
                 ? stored
-                : TaggedValue.byId(codec.schema.id, codec.plain.encode(decoder.get()));
+                : SchemaTaggedValue.byId(codec.schema.id, codec.plain.encode(decoder.get()));
     }
 
     private static ExportLine.@Nullable Parking parking(RowValueFormats.@Nullable Parked parked) {

@@ -13,7 +13,7 @@ import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.ShardFence;
 import dev.coracle.entities.internal.format.ShardRowPage;
 import dev.coracle.entities.internal.format.StoredTask;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
 import dev.coracle.entities.internal.schema.TableSchema;
@@ -243,7 +243,7 @@ final class ShardImporter {
     }
 
     private byte[] withInlineSchema(byte[] command) {
-        TaggedValue tagged = new TaggedValue(command);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(command);
         return schemas.writerOf(tagged, "", schemas.own.requests.schema).inline(tagged.value());
     }
 
@@ -287,7 +287,7 @@ final class ShardImporter {
         } catch (Throwable e) {
             throw new IllegalArgumentException(field + ": " + EntityStringValidator.describe(e), e);
         }
-        if (value.length > Batch.MAX_COMMAND_BYTES + TaggedValue.ID_TAG_BYTES) {
+        if (value.length > Batch.MAX_COMMAND_BYTES + SchemaTaggedValue.ID_TAG_BYTES) {
             throw new IllegalArgumentException(field + ": has " + value.length + " bytes, must not exceed "
                     + Batch.MAX_COMMAND_BYTES + "; move a part of the value into a table");
         }

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Handles the requests that freeze, export and import a shard, on the shard's leader. */
-record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, CommandPauseRegistry paused) {
+record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, PausedCommandFilter paused) {
     /**
      * The number of items that a step handles even if its batch's time is up. Each step costs a log entry, so on a busy
      * host, smaller steps would spend most of their time on replication.

@@ -22,8 +22,8 @@ record TimerAndMessageRunner(
         UncommittedBatchState batch,
         TimerAndMessageQueue jobs,
         EntityHandlerRunner<?> rules,
-        PoisonJobSuspectTracker suspects,
-        CommandPauseRegistry paused,
+        CrashSuspectTracker suspects,
+        PausedCommandFilter paused,
         JobQueueScanCursors cursors) {
     /** The outcome of trying to run a timer or message. */
     private enum Outcome {

@@ -5,7 +5,7 @@ import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import dev.coracle.entities.internal.work.OutgoingEventsAndMessages;
 import dev.coracle.entities.internal.work.UncommittedBatchState;
@@ -46,7 +46,7 @@ public final class CommandChangeBuffer {
 
     void add(Batch.Write write) {
         rows.add(write);
-        tagBytes += write.value() == null ? 0 : TaggedValue.ID_TAG_BYTES;
+        tagBytes += write.value() == null ? 0 : SchemaTaggedValue.ID_TAG_BYTES;
         charge(0);
     }
 
@@ -62,7 +62,7 @@ public final class CommandChangeBuffer {
     }
 
     void schedule(byte[] row, long timeMillis, byte[] command) {
-        tagBytes += TaggedValue.ID_TAG_BYTES;
+        tagBytes += SchemaTaggedValue.ID_TAG_BYTES;
         addStep(
                 row,
                 command.length,

@@ -11,7 +11,7 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -81,7 +81,7 @@ public final class EntityHandlerRunner<S> {
             Object result = ((Command<S, ?>) request)
                     .run(new EntityWriter<>(schema, schemas, services, uniqueIds, ownShards, order, draft));
             ShardResponse answer = order.hasCaller ? answerOf(request, result, draft.scope) : ShardResponse.EMPTY;
-            draft.charge(order.keepsResult ? answer.value().length - TaggedValue.ID_TAG_BYTES : 0);
+            draft.charge(order.keepsResult ? answer.value().length - SchemaTaggedValue.ID_TAG_BYTES : 0);
             return answer;
         });
     }
@@ -126,7 +126,7 @@ public final class EntityHandlerRunner<S> {
                     "the " + results.plain.role() + ": " + bytes.length + " bytes, must not exceed " + MAX_READ_BYTES
                             + ". Nothing is changed; return it in pages");
         }
-        return new ShardResponse(TaggedValue.byId(results.schema.id, bytes), null, null);
+        return new ShardResponse(SchemaTaggedValue.byId(results.schema.id, bytes), null, null);
     }
 
     private ShardResponse guarded(HandlerExecutionScope scope, String key, Supplier<ShardResponse> rule) {

@@ -14,7 +14,7 @@ import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.RowValueFormats;
 import dev.coracle.entities.internal.format.StoredTask;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import dev.coracle.entities.internal.schema.EntityValueCodec;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -184,8 +184,8 @@ final class EntityWriter<S> extends EntityReader<S> implements Entity<S> {
         }
         draft.add(
                 message,
-                new TaggedValue(letter.command()).tagBytes()
-                        + (refund == null ? 0 : new TaggedValue(refund).tagBytes()));
+                new SchemaTaggedValue(letter.command()).tagBytes()
+                        + (refund == null ? 0 : new SchemaTaggedValue(refund).tagBytes()));
     }
 
     @Override

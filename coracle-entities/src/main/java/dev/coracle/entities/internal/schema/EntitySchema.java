@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.Table;
 import dev.coracle.entities.Task;
-import dev.coracle.entities.internal.conversion.SchemaDeclarations;
+import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.format.EntityStringValidator;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ public final class EntitySchema<S> implements EntityType<S> {
 
     private List<TableSchema<?, ?>> listedTables = List.of();
     private List<TaskDefinition<?, ?>> listedTasks = List.of();
-    private SchemaDeclarations declarations = SchemaDeclarations.NONE;
+    private DeclaredSchemaChanges declarations = DeclaredSchemaChanges.NONE;
     private int replicaCount = 3;
     private Duration keyTime = Duration.ofDays(1);
 
@@ -107,7 +107,7 @@ public final class EntitySchema<S> implements EntityType<S> {
     }
 
     /** Returns a copy of this type with a further declaration about a former schema. */
-    public EntityType<S> declare(UnaryOperator<SchemaDeclarations> declaration) {
+    public EntityType<S> declare(UnaryOperator<DeclaredSchemaChanges> declaration) {
         return with(copy -> copy.declarations = declaration.apply(declarations));
     }
 

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.schema;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.conversion.ValueType;
 import dev.coracle.entities.internal.conversion.ValueType.Field;
-import dev.coracle.entities.internal.conversion.ValueTypeFormat;
+import dev.coracle.entities.internal.conversion.SchemaSerializer;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +23,7 @@ record LegacySchemaFile(List<Field> roles) {
     /** Parses a file. Throws an {@code IllegalArgumentException} if the file is corrupt. */
     static LegacySchemaFile parse(byte[] bytes) {
         List<Field> roles = new ArrayList<>();
-        for (Field root : ValueTypeFormat.decodeRoots(bytes)) {
+        for (Field root : SchemaSerializer.decodeRoots(bytes)) {
             if (root.name().equals(PREFIX + "request")) {
                 for (Field request : root.type().fields) {
                     ValueType single = root.type().permitting(new Field(request.name(), request.type()));

@@ -1,7 +1,7 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.entities.internal.conversion.ValueConversion;
-import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
@@ -141,7 +141,7 @@ public final class RecordedSchemas {
 
     /** Returns how this version reads the values of an entry, or null if this version does not have the role. */
     @Nullable
-    ValueConversion conversionOf(Entry entry) {
+    SchemaToSchemaValueConverter conversionOf(Entry entry) {
         VersionedCodec codec = codecOf(entry.role());
         return codec == null
                 ? null
@@ -218,7 +218,7 @@ public final class RecordedSchemas {
 
     /** Returns the names of the types, fields and tables whose declarations this version uses for an entry's values. */
     Set<String> declarationsFor(Entry entry) {
-        ValueConversion conversion = conversionOf(entry);
+        SchemaToSchemaValueConverter conversion = conversionOf(entry);
         Set<String> used = new TreeSet<>(conversion == null ? Set.of() : conversion.declarations);
         String table = tableOf(entry.role());
         if (table != null && dropsTable(table)) {
@@ -237,7 +237,7 @@ public final class RecordedSchemas {
 
     /** Notes in a live entry how this version reads the entry's values, so that the next version is held to that. */
     private Entry withNeeds(Entry entry) {
-        ValueConversion conversion = entry.isLive() ? conversionOf(entry) : null;
+        SchemaToSchemaValueConverter conversion = entry.isLive() ? conversionOf(entry) : null;
         return new Entry(
                 entry.role(),
                 entry.schemaId(),

@@ -1,6 +1,6 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.entities.internal.conversion.ValueConversion;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.SchemaHistory.Entry;
@@ -63,7 +63,7 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             return List.of();
         }
         List<String> problems = new ArrayList<>();
-        ValueConversion conversion = recorded.conversionOf(entry);
+        SchemaToSchemaValueConverter conversion = recorded.conversionOf(entry);
         if (conversion == null) {
             if (table != null) {
                 problems.add(removedTable(table));

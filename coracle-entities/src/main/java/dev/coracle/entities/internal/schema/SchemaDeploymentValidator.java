@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.schema;
 
 import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.entities.Entities;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +37,7 @@ public final class SchemaDeploymentValidator {
     /** Returns why the host must not start, or the empty string if the host may start. */
     public synchronized String startProblem(int level) {
         // Below the level, even a host without replicas is checked, because an earlier release would misread its calls.
-        if (directory == null || (directory.hasNoReplicas() && level >= TaggedValue.LEVEL)) {
+        if (directory == null || (directory.hasNoReplicas() && level >= SchemaTaggedValue.LEVEL)) {
             return "";
         }
         RecordedSchemas last;
@@ -86,7 +86,7 @@ public final class SchemaDeploymentValidator {
     }
 
     public static boolean usesTags(RecordedSchemas shard, int level) {
-        return shard.history.isTagged() || level >= TaggedValue.LEVEL;
+        return shard.history.isTagged() || level >= SchemaTaggedValue.LEVEL;
     }
 
     private boolean isAccepted() {
@@ -101,7 +101,7 @@ public final class SchemaDeploymentValidator {
         if (!needTags.isEmpty()) {
             sentences.add("An earlier release of Coracle would misread " + String.join(", ", needTags)
                     + ". Upgrade all hosts with the previous types, run `coracle cluster require --level "
-                    + TaggedValue.LEVEL + "`, and then deploy this change");
+                    + SchemaTaggedValue.LEVEL + "`, and then deploy this change");
         }
         String subject = "the schema of the entity type \"" + own.typeName + "\" has changed. ";
         if (sentences.isEmpty()) {

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.schema;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.coracle.entities.Command;
-import dev.coracle.entities.internal.conversion.SchemaDeclarations;
+import dev.coracle.entities.internal.conversion.DeclaredSchemaChanges;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.conversion.ValueType;
@@ -65,7 +65,7 @@ public final class SchemaVersion {
     private final long[] requestSchemaIds;
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-    SchemaVersion(EntitySchema<?> type, SchemaDeclarations declarations) {
+    SchemaVersion(EntitySchema<?> type, DeclaredSchemaChanges declarations) {
         List<ValueMigration> migrations = declarations.resolveMigrations();
         Function<EntityValueCodec<?>, VersionedCodec> versioned =
                 plain -> new VersionedCodec(plain, ValueSchema.of(declarations.typeOf(plain.codec())), migrations);
@@ -92,19 +92,19 @@ public final class SchemaVersion {
                 .toArray();
         for (TableSchema<?, ?> table : type.listedTables()) {
             if (formerTables.containsKey(table.name())) {
-                throw SchemaDeclarations.stillInUse(table.name(), "the tables of " + typeName);
+                throw DeclaredSchemaChanges.stillInUse(table.name(), "the tables of " + typeName);
             }
             // Keys are never converted, so migrations do not apply to them.
             VersionedCodec keys = new VersionedCodec(
                     table.keys(),
-                    ValueSchema.of(SchemaDeclarations.NONE.typeOf(table.keys().codec())),
+                    ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(table.keys().codec())),
                     List.of());
             tables.put(table.name(), new TableCodecs(keys, versioned.apply(table.values())));
         }
         formerTasks = declarations.formerTasks();
         for (TaskDefinition<?, ?> task : type.listedTasks()) {
             if (formerTasks.containsKey(task.name())) {
-                throw SchemaDeclarations.stillInUse(task.name(), "the tasks of " + typeName);
+                throw DeclaredSchemaChanges.stillInUse(task.name(), "the tasks of " + typeName);
             }
             tasks.put(task.name(), task);
             taskInputs.put(task.name(), versioned.apply(task.inputs()));

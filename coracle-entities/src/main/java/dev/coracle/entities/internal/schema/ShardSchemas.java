@@ -1,12 +1,12 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import dev.coracle.entities.internal.format.StoredTask;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.rows.RowSource;
 import java.util.HashMap;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class ShardSchemas {
     }
 
     private byte[] toStored(ValueSchema schema, byte[] value) {
-        return usesTags() ? TaggedValue.byId(schema.id, value) : value;
+        return usesTags() ? SchemaTaggedValue.byId(schema.id, value) : value;
     }
 
     /** Returns the stored form of a state or a table's row. */
@@ -115,19 +115,19 @@ public final class ShardSchemas {
      * its schema, in an inline tag.
      */
     public byte[] toCurrentResult(String commandClass, byte[] result) {
-        TaggedValue tagged = new TaggedValue(result);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(result);
         SchemaVersion.RequestClass command = own.classNamed(commandClass);
         ValueSchema writer = writerOf(tagged, "", own.state.schema);
         if (command == null) {
             return writer.inline(tagged.value());
         }
         VersionedCodec codec = command.result();
-        return TaggedValue.byId(
+        return SchemaTaggedValue.byId(
                 codec.schema.id, codec.plain.encode(codec.decode(tagged.value(), writer, Mode.LENIENT)));
     }
 
     public Object decodeRequest(byte[] stored) {
-        TaggedValue tagged = new TaggedValue(stored);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(stored);
         if (own.isRequestSchema(tagged.schemaId())) {
             return requireValue(own.requests.plain.decode(tagged.value()));
         }
@@ -153,7 +153,7 @@ public final class ShardSchemas {
         }
         ValueSchema callers;
         try {
-            callers = writerOf(new TaggedValue(request), "", own.requests.schema);
+            callers = writerOf(new SchemaTaggedValue(request), "", own.requests.schema);
         } catch (IllegalArgumentException corrupt) {
             return name;
         }
@@ -167,7 +167,7 @@ public final class ShardSchemas {
     }
 
     private Object decode(VersionedCodec codec, String role, byte[] stored) {
-        TaggedValue tagged = new TaggedValue(stored);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(stored);
         return requireValue(codec.decode(tagged.value(), writerOf(tagged, role, codec.schema), mode));
     }
 
@@ -183,7 +183,7 @@ public final class ShardSchemas {
      *
      * @param current the running version's schema for the role, which applies if the shard has recorded no other
      */
-    public ValueSchema writerOf(TaggedValue value, String role, ValueSchema current) {
+    public ValueSchema writerOf(SchemaTaggedValue value, String role, ValueSchema current) {
         long id = value.schemaId();
         if (id == current.id) {
             return current;

@@ -1,11 +1,11 @@
 package dev.coracle.entities.internal.schema;
 
-import dev.coracle.entities.internal.conversion.ValueConversion;
-import dev.coracle.entities.internal.conversion.ValueConversion.Mode;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
+import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter.Mode;
 import dev.coracle.entities.internal.conversion.ValueMigration;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.format.TaggedValue;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,7 +22,7 @@ public final class VersionedCodec {
 
     public final ValueSchema schema;
     private final List<ValueMigration> migrations;
-    private final Map<Key, ValueConversion> conversions = new ConcurrentHashMap<>();
+    private final Map<Key, SchemaToSchemaValueConverter> conversions = new ConcurrentHashMap<>();
 
     VersionedCodec(EntityValueCodec<?> plain, ValueSchema schema, List<ValueMigration> migrations) {
         this.plain = plain;
@@ -30,11 +30,11 @@ public final class VersionedCodec {
         this.migrations = migrations;
     }
 
-    public ValueConversion conversionFrom(ValueSchema writer, Mode mode) {
+    public SchemaToSchemaValueConverter conversionFrom(ValueSchema writer, Mode mode) {
         Key key = new Key(writer.id, mode);
-        ValueConversion conversion = conversions.get(key);
+        SchemaToSchemaValueConverter conversion = conversions.get(key);
         if (conversion == null) {
-            conversion = new ValueConversion(writer.type, schema.type, mode, migrations);
+            conversion = new SchemaToSchemaValueConverter(writer.type, schema.type, mode, migrations);
             if (conversions.size() >= MAX_CONVERSIONS) {
                 conversions.clear();
             }
@@ -57,7 +57,7 @@ public final class VersionedCodec {
     /** Decodes a value from a leader's response. Fields that the caller's type does not have are ignored. */
     @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // The caller chose the codec for T.
     public <T extends @Nullable Object> T read(byte[] value, ShardResponse answer) {
-        TaggedValue tagged = new TaggedValue(value);
+        SchemaTaggedValue tagged = new SchemaTaggedValue(value);
         return (T)
                 (tagged.isInline()
                         ? decode(tagged.value(), ValueSchema.of(tagged), Mode.LENIENT)

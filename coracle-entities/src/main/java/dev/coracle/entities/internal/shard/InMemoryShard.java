@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.StateMachine;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.rows.InMemoryRowStore;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -21,16 +21,16 @@ public final class InMemoryShard implements ShardStateMachine {
     private final ShardState state;
 
     public InMemoryShard(EntityType<?> type, String group) {
-        this(type, group, new PoisonJobCoordinator());
+        this(type, group, new CrossShardPoisonJobTracker());
     }
 
-    public InMemoryShard(EntityType<?> type, String group, PoisonJobCoordinator neighbours) {
+    public InMemoryShard(EntityType<?> type, String group, CrossShardPoisonJobTracker neighbours) {
         state = new ShardState(EntitySchema.of(type), group, rows, neighbours);
     }
 
     /** Creates a shard whose row store is wrapped, so that a test can observe each access or make it fail. */
     public InMemoryShard(EntityType<?> type, String group, UnaryOperator<RowStore> wrapper) {
-        state = new ShardState(EntitySchema.of(type), group, wrapper.apply(rows), new PoisonJobCoordinator());
+        state = new ShardState(EntitySchema.of(type), group, wrapper.apply(rows), new CrossShardPoisonJobTracker());
     }
 
     @Override

@@ -7,7 +7,7 @@ import dev.coracle.entities.internal.format.Batch;
 import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.schema.EntitySchema;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -23,8 +23,8 @@ public final class ShardGroupTypeFactory {
     private ShardGroupTypeFactory() {}
 
     public static GroupType<ShardRequest, ShardResponse, ShardStateMachine> onDisk(EntityType<?> type) {
-        PoisonJobCoordinator neighbours = new PoisonJobCoordinator(RETRYING_GROUP);
-        return of(type, group -> new RocksShard(EntitySchema.of(type), group, neighbours));
+        CrossShardPoisonJobTracker neighbours = new CrossShardPoisonJobTracker(RETRYING_GROUP);
+        return of(type, group -> new RocksDbShard(EntitySchema.of(type), group, neighbours));
     }
 
     /** Returns a group type that uses the given state machines, such as {@link InMemoryShard}s in a simulation. */

@@ -14,7 +14,7 @@ import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardMetadata;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.leader.EntityQueryHandler;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.leader.ShardBatchBuilder;
 import dev.coracle.entities.internal.leader.ShardTaskRunner;
 import dev.coracle.entities.internal.rows.RowStore;
@@ -44,7 +44,7 @@ public final class ShardState {
     public final ShardSchemas schemas;
     private final String group;
     private final RowStore rows;
-    private final PoisonJobCoordinator neighbours;
+    private final CrossShardPoisonJobTracker neighbours;
 
     // Replaced only by setEnvironment, before the replica starts.
     ShardBatchBuilder batcher;
@@ -54,7 +54,7 @@ public final class ShardState {
     /** A cached copy of the shard's metadata row. */
     private volatile ShardMetadata head = ShardMetadata.NONE;
 
-    ShardState(EntitySchema<?> schema, String group, RowStore rows, PoisonJobCoordinator neighbours) {
+    ShardState(EntitySchema<?> schema, String group, RowStore rows, CrossShardPoisonJobTracker neighbours) {
         this.group = group;
         this.rows = rows;
         this.neighbours = neighbours;

@@ -6,7 +6,7 @@ import dev.coracle.entities.Command;
 import dev.coracle.entities.Entity;
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.rows.InMemoryRowStore;
 import dev.coracle.entities.internal.rows.RowStore;
 import dev.coracle.entities.internal.schema.EntitySchema;
@@ -45,8 +45,8 @@ class DeletedRowsTest {
     @TempDir
     Path directory;
 
-    private final RocksShard shard = new RocksShard(
-            EntitySchema.of(EntityType.of("rows", String.class, Request.class)), "rows/0", new PoisonJobCoordinator());
+    private final RocksDbShard shard = new RocksDbShard(
+            EntitySchema.of(EntityType.of("rows", String.class, Request.class)), "rows/0", new CrossShardPoisonJobTracker());
     private final RowStore rows = (RowStore) shard.state().queries.applied();
 
     /** Gives access to this thread's counters, which all databases share. */

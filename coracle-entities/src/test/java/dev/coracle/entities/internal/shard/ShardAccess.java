@@ -2,7 +2,7 @@ package dev.coracle.entities.internal.shard;
 
 import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.format.Batch;
-import dev.coracle.entities.internal.leader.PoisonJobCoordinator;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.local.TestShardBatchContext;
 import dev.coracle.entities.internal.rows.RowSource;
 import dev.coracle.entities.internal.rows.RowStore;
@@ -15,8 +15,8 @@ import java.util.Queue;
 public final class ShardAccess {
     private ShardAccess() {}
 
-    public static ShardStateMachine onDisk(EntityType<?> type, String group, PoisonJobCoordinator neighbours) {
-        return new RocksShard(EntitySchema.of(type), group, neighbours);
+    public static ShardStateMachine onDisk(EntityType<?> type, String group, CrossShardPoisonJobTracker neighbours) {
+        return new RocksDbShard(EntitySchema.of(type), group, neighbours);
     }
 
     public static RowSource rowsOf(ShardStateMachine shard) {

@@ -11,7 +11,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreCapacity;
 import dev.coracle.store.internal.client.RemoteStoreConnection;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.member.HostToStoreGroupConnection;
@@ -175,9 +175,9 @@ public final class Backend {
     }
 
     private static boolean isOverload(Throwable failure) {
-        return StoreFailures.cause(failure) instanceof RaftException raft
+        return StoreExceptionFactory.cause(failure) instanceof RaftException raft
                 && raft.kind() == RaftException.Kind.OVERLOADED
-                && !StoreFailures.isUnknown(raft);
+                && !StoreExceptionFactory.isUnknown(raft);
     }
 
     /** Retries an idempotent request after transient failures, until the request timeout. */

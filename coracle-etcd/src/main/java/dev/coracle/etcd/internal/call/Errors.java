@@ -3,7 +3,7 @@ package dev.coracle.etcd.internal.call;
 import dev.coracle.RaftException;
 import dev.coracle.codec.CodecException;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.RejectedExecutionException;
@@ -43,7 +43,7 @@ public final class Errors {
 
     /** Returns the gRPC status for a request's failure. */
     public static Status of(Throwable failure) {
-        Throwable cause = StoreFailures.cause(failure);
+        Throwable cause = StoreExceptionFactory.cause(failure);
         if (cause instanceof StatusRuntimeException known) {
             return known.getStatus();
         } else if (cause instanceof StoreException refusal) {

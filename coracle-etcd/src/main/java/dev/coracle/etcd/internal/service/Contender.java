@@ -10,7 +10,7 @@ import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
@@ -272,7 +272,7 @@ final class Contender {
                                 LOG.warn(
                                         "the key {} of a canceled wait may stay until its lease ends: {}",
                                         LockAndMapKeyNaming.quote(own.place().key()),
-                                        StoreFailures.cause(failure).getMessage());
+                                        StoreExceptionFactory.cause(failure).getMessage());
                             }
                         },
                         thrown -> withdraw(own));

@@ -10,7 +10,7 @@ import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
-import dev.coracle.store.internal.model.ReadEvaluator;
+import dev.coracle.store.internal.model.ReadAndConditionExecutor;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreRequestValidator;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -75,7 +75,7 @@ public final class KvService {
             if (!call.isOpen()) {
                 throw Status.CANCELLED.asRuntimeException();
             }
-            return responder.apply(ReadEvaluator.local(maxReadBytes).read(state, txn));
+            return responder.apply(ReadAndConditionExecutor.local(maxReadBytes).read(state, txn));
         };
         return (request.serializable() ? backend.startedState() : backend.latestState())
                 .thenCompose(state -> CompletableFuture.supplyAsync(

@@ -7,7 +7,7 @@ import dev.coracle.etcd.internal.wire.Parsers;
 import dev.coracle.etcd.internal.wire.Response;
 import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
@@ -77,7 +77,7 @@ public final class LeaseService {
      */
     static Function<Throwable, Response> ifUnknown(Backend backend, long id, long ttlSeconds) {
         return failure -> {
-            if (!StoreFailures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
+            if (!StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
                 throw new CompletionException(failure);
             }
             return backend.header().with(Responses.lease(id, ttlSeconds));

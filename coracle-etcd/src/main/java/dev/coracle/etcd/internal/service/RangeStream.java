@@ -11,7 +11,7 @@ import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
-import dev.coracle.store.internal.model.ReadEvaluator;
+import dev.coracle.store.internal.model.ReadAndConditionExecutor;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.wire.Wire;
@@ -105,7 +105,7 @@ final class RangeStream implements StreamHandler {
             return;
         }
         Result.Get page = (Result.Get)
-                ReadEvaluator.paged().read(state, Op.all(get)).results().get(0);
+                ReadAndConditionExecutor.paged().read(state, Op.all(get)).results().get(0);
         List<KeyValue> entries = page.entries();
         if (!page.more() || entries.size() == get.limit()) {
             Result.Get last = new Result.Get(headerRevision, entries, sentEntries + page.count(), page.more());

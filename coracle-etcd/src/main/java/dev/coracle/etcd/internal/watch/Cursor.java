@@ -4,7 +4,7 @@ import dev.coracle.store.Event;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Span;
 import dev.coracle.store.internal.member.LocalWatchEventFeed;
-import dev.coracle.store.internal.model.ReadEvaluator;
+import dev.coracle.store.internal.model.ReadAndConditionExecutor;
 import dev.coracle.store.internal.model.RevisionHistory;
 import dev.coracle.store.internal.model.StoreState;
 import dev.coracle.store.internal.model.WatchHistoryScan;
@@ -127,7 +127,7 @@ public final class Cursor {
     /** Returns an upper bound for an event's size in a response. */
     static long bytesOf(Event event) {
         KeyValue previous = event.previous();
-        return ReadEvaluator.replyBytes(event.entry()) + (previous == null ? 0 : ReadEvaluator.replyBytes(previous));
+        return ReadAndConditionExecutor.replyBytes(event.entry()) + (previous == null ? 0 : ReadAndConditionExecutor.replyBytes(previous));
     }
 
     /**

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.RaftException;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import io.grpc.Status;
 import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
@@ -14,7 +14,7 @@ class ErrorsTest {
     void aPassingFailureIsUnavailableUnlessEtcdHasAnErrorForIt() {
         assertThat(EnumSet.complementOf(EnumSet.of(
                         RaftException.Kind.OVERLOADED, RaftException.Kind.NO_SPACE, RaftException.Kind.TOO_LARGE)))
-                .map(kind -> Errors.of(StoreFailures.retryable(kind, "for now")).getCode())
+                .map(kind -> Errors.of(StoreExceptionFactory.retryable(kind, "for now")).getCode())
                 .containsOnly(Status.Code.UNAVAILABLE);
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.Caller;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -11,7 +11,7 @@ import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -163,9 +163,9 @@ public final class ChecksumMismatchResolver {
      * committed entries, so that it knows the current voters and the latest digest in the log.
      */
     private void pollLater(Mismatch mismatch, long delayNanos) {
-        MemberTiming timing = proposals.timing();
+        MemberClockAndTimeouts timing = proposals.timing();
         if (isOpen(mismatch)) {
-            Reply<Long> next = ReplyCallbacks.of(
+            Reply<Long> next = ReplyCallbackFactory.of(
                     index -> {
                         if (isOpen(mismatch)) {
                             poll(Objects.requireNonNull(detector.mismatch()));
@@ -197,7 +197,7 @@ public final class ChecksumMismatchResolver {
     }
 
     private void ask(Poll poll, long voter) {
-        MemberTiming timing = proposals.timing();
+        MemberClockAndTimeouts timing = proposals.timing();
         String address = Objects.requireNonNullElse(contacts.addressOf(voter), "");
         Duration timeout = GroupAddressBook.TIMEOUT.plusNanos(timing.electionNanos());
         byte[] request = RpcClientUtils.awaitAppliedRequest(voter, poll.mismatch.latestIndex(), timeout.toNanos());
@@ -209,7 +209,7 @@ public final class ChecksumMismatchResolver {
                         .readAt(
                                 0,
                                 timing.requestDeadlineNanos(),
-                                ReplyCallbacks.of(index -> onAnswer(poll, voter, answer), failure -> {})));
+                                ReplyCallbackFactory.of(index -> onAnswer(poll, voter, answer), failure -> {})));
     }
 
     private void onAnswer(Poll poll, long voter, Answer answer) {
@@ -221,10 +221,10 @@ public final class ChecksumMismatchResolver {
         } else if (pollsSinceOffer >= POLLS_PER_OFFER
                 && proposals.node().leader() == proposals.node().id()) {
             pollsSinceOffer = 0;
-            MemberTiming timing = proposals.timing();
+            MemberClockAndTimeouts timing = proposals.timing();
             Objects.requireNonNull(proposals.node().get())
                     .transferLeadership(
-                            voter, timing.nanoTime() + 2 * timing.electionNanos(), ReplyCallbacks.ignored());
+                            voter, timing.nanoTime() + 2 * timing.electionNanos(), ReplyCallbackFactory.ignored());
         }
     }
 

@@ -2,7 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderTaskContext;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,7 @@ public final class ClockSkewLeaderTransfer {
      * timeout. The first call that sees a disagreement does nothing, because the clocks of all members may be in the
      * middle of being adjusted.
      */
-    void advance(ClockComparison vote) {
+    void advance(ClockSkewMeasurement vote) {
         LeaderTaskContext local = context.get();
         if (local == null
                 || vote.successors().isEmpty()
@@ -51,7 +51,7 @@ public final class ClockSkewLeaderTransfer {
                     .get(Math.floorMod(tries++, vote.successors().size()));
             local.node()
                     .transferLeadership(
-                            successor, local.clock().nanoTime() + 2 * local.electionNanos(), ReplyCallbacks.ignored());
+                            successor, local.clock().nanoTime() + 2 * local.electionNanos(), ReplyCallbackFactory.ignored());
         }
     }
 }

@@ -6,11 +6,11 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.raft.RawNode;
 import java.time.Duration;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class ClockSkewMonitor {
     /** One round of requests for the members' times. */
     private static final class Round {
         final EntryTimestampClock.Basis basis;
-        final Map<Long, ClockComparison.Answer> answers = new TreeMap<>();
+        final Map<Long, ClockSkewMeasurement.Answer> answers = new TreeMap<>();
         boolean decided;
 
         Round(EntryTimestampClock.Basis basis) {
@@ -51,9 +51,9 @@ public final class ClockSkewMonitor {
     }
 
     private final EntryTimestampClock clock;
-    private final RaftNodeHolder node;
-    private final MemberTiming timing;
-    private final ClockComparisonPeers peers;
+    private final DeferredRaftNodeReference node;
+    private final MemberClockAndTimeouts timing;
+    private final ClockSkewPeerSelector peers;
     private final RetryAndDeadlineScheduler timer;
     private final ClockSkewLeaderTransfer handover;
     private final Runnable onChecked;
@@ -65,7 +65,7 @@ public final class ClockSkewMonitor {
     private final Map<Long, Long> differences = new ConcurrentSkipListMap<>();
 
     private @Nullable Round latest;
-    private volatile ClockComparison vote = new ClockComparison(false, 0, List.of());
+    private volatile ClockSkewMeasurement vote = new ClockSkewMeasurement(false, 0, List.of());
 
     /**
      * The state recorded when a majority last agreed with this member's clock: the leader at that time, and the clock's
@@ -77,7 +77,7 @@ public final class ClockSkewMonitor {
 
     public ClockSkewMonitor(
             OutboxAndTimerEntryProposer proposals,
-            ClockComparisonPeers peers,
+            ClockSkewPeerSelector peers,
             RetryAndDeadlineScheduler timer,
             ClockSkewLeaderTransfer handover,
             Runnable onChecked) {
@@ -101,12 +101,12 @@ public final class ClockSkewMonitor {
 
     private boolean wasConfirmed(long nowMillis) {
         EntryTimestampClock.Basis basis = confirmed;
-        return basis != null && Math.abs(nowMillis - clock.calendarMillisBy(basis)) <= ClockComparison.FAR_MILLIS;
+        return basis != null && Math.abs(nowMillis - clock.calendarMillisBy(basis)) <= ClockSkewMeasurement.FAR_MILLIS;
     }
 
     public List<String> warnings() {
         statusIsWanted = true;
-        ClockComparison last = vote;
+        ClockSkewMeasurement last = vote;
         if (last.isOutvoted()) {
             return List.of("its clock is " + describe(-last.correctionMillis())
                     + " the majority's; until it is synchronized, this member avoids leading and uses their time");
@@ -137,7 +137,7 @@ public final class ClockSkewMonitor {
         latest = round;
         statusIsWanted = false;
         round.answers.put(
-                node.id(), new ClockComparison.Answer(node.id(), 0, wasConfirmed(clock.calendarMillisBy(basis))));
+                node.id(), new ClockSkewMeasurement.Answer(node.id(), 0, wasConfirmed(clock.calendarMillisBy(basis))));
         later(() -> askMissing(round, timing.tickNanos()), 0);
     }
 
@@ -169,7 +169,7 @@ public final class ClockSkewMonitor {
             begin();
             return;
         }
-        ClockComparisonPeers.Choice asked = peers.choose(node.id());
+        ClockSkewPeerSelector.Choice asked = peers.choose(node.id());
         differences.keySet().retainAll(asked.addresses().keySet());
         asked.addresses().forEach((id, address) -> {
             if (!round.answers.containsKey(id)) {
@@ -188,7 +188,7 @@ public final class ClockSkewMonitor {
                 .whenComplete((answer, failure) -> later(() -> onAnswer(round, id, answer), 0));
     }
 
-    private ClockComparison.Answer read(Round round, long id, long sentMillis, byte[] reply) throws MalformedException {
+    private ClockSkewMeasurement.Answer read(Round round, long id, long sentMillis, byte[] reply) throws MalformedException {
         ByteReader in = new ByteReader(reply);
         long theirs = in.int64("time");
         // Older members (format level 7) send only the time.
@@ -196,10 +196,10 @@ public final class ClockSkewMonitor {
         // The other member read its clock at an unknown time between the request and the response. Count only the
         // amount by which its reading lies outside that interval.
         long aheadMillis = Math.min(0, theirs - sentMillis) + Math.max(0, theirs - clock.calendarMillisBy(round.basis));
-        return new ClockComparison.Answer(id, aheadMillis, confirmedThere || wasConfirmed(theirs));
+        return new ClockSkewMeasurement.Answer(id, aheadMillis, confirmedThere || wasConfirmed(theirs));
     }
 
-    private void onAnswer(Round round, long id, ClockComparison.@Nullable Answer answer) {
+    private void onAnswer(Round round, long id, ClockSkewMeasurement.@Nullable Answer answer) {
         if (!round.equals(latest)) {
             return;
         }
@@ -220,12 +220,12 @@ public final class ClockSkewMonitor {
      * also waits until a majority of the group has responded.
      */
     private void count(Round round) {
-        ClockComparisonPeers.Choice asked = peers.choose(node.id());
+        ClockSkewPeerSelector.Choice asked = peers.choose(node.id());
         List<Long> voters = asked.voters();
-        List<ClockComparison.Answer> answers = round.answers.values().stream()
+        List<ClockSkewMeasurement.Answer> answers = round.answers.values().stream()
                 .filter(answer -> voters.contains(answer.id()))
                 .toList();
-        ClockComparison result = ClockComparison.of(answers, voters.size());
+        ClockSkewMeasurement result = ClockSkewMeasurement.of(answers, voters.size());
         boolean unchanged = wasConfirmed(clock.calendarMillisBy(round.basis));
         boolean overdue = timing.nanoTime() - round.basis.nanos() >= timing.electionNanos();
         if (result.confirmed()
@@ -233,7 +233,7 @@ public final class ClockSkewMonitor {
                 || (overdue && (unchanged || asked.areHosts() || answers.size() > voters.size() / 2))) {
             round.decided = true;
             vote = asked.areHosts()
-                    ? new ClockComparison(result.confirmed(), result.correctionMillis(), List.of())
+                    ? new ClockSkewMeasurement(result.confirmed(), result.correctionMillis(), List.of())
                     : result;
             if (result.confirmed()) {
                 confirmed = round.basis;

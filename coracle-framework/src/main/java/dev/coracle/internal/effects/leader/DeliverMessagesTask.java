@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     encoded and never executed
  */
 public record DeliverMessagesTask(
-        InterGroupMessageBatch delivery, @Nullable IncomingMessageHandler<?> intake)
+        InterGroupMessageBatch delivery, @Nullable InterGroupMessageReceiver<?> intake)
         implements LeaderTask<DeliveryReceipt> {
     @Override
     public CallKind kind() {

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.PendingSideEffect;
@@ -33,7 +33,7 @@ public final class DueTimerProposer {
     private final OutboxAndTimerEntryProposer proposals;
     private final OutboxAndTimerThread worker;
 
-    private final WakeUpScheduler alarm;
+    private final LeaderWakeUpScheduler alarm;
 
     private boolean firing;
 
@@ -57,7 +57,7 @@ public final class DueTimerProposer {
         this.pacer = pacer;
         this.proposals = proposals;
         this.worker = worker;
-        alarm = new WakeUpScheduler(proposals.timing(), worker);
+        alarm = new LeaderWakeUpScheduler(proposals.timing(), worker);
     }
 
     /**
@@ -118,7 +118,7 @@ public final class DueTimerProposer {
                         failed.get() ? RETRY_NANOS : 0);
             }
         };
-        Reply<@Nullable Object> reply = ReplyCallbacks.<@Nullable Object>of(
+        Reply<@Nullable Object> reply = ReplyCallbackFactory.<@Nullable Object>of(
                 hasFired -> {
                     fired.addAndGet(Objects.equals(hasFired, true) ? 1 : 0);
                     countDown.run();

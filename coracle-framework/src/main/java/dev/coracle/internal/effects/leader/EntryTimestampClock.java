@@ -1,10 +1,10 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.RawNode;
@@ -50,8 +50,8 @@ public final class EntryTimestampClock {
         }
     }
 
-    private final RaftNodeHolder node;
-    private final MemberTiming timing;
+    private final DeferredRaftNodeReference node;
+    private final MemberClockAndTimeouts timing;
     private final RetryAndDeadlineScheduler timer;
     private final long originNanos;
 
@@ -72,7 +72,7 @@ public final class EntryTimestampClock {
     private volatile boolean used;
     private Runnable check = () -> {};
 
-    public EntryTimestampClock(RaftNodeHolder node, MemberTiming timing, RetryAndDeadlineScheduler timer) {
+    public EntryTimestampClock(DeferredRaftNodeReference node, MemberClockAndTimeouts timing, RetryAndDeadlineScheduler timer) {
         this.node = node;
         this.timing = timing;
         this.timer = timer;
@@ -141,7 +141,7 @@ public final class EntryTimestampClock {
                 ? "the leader could not compare its clock with those of a majority in time"
                 : "no leader was known before the deadline";
         entry.reply.failed(
-                node.hasStopped() ? node.notRunning() : ReplyCallbacks.failure(Failure.Kind.NO_LEADER, text));
+                node.hasStopped() ? node.notRunning() : ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, text));
     }
 
     /**

@@ -2,14 +2,14 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.Event;
 import dev.coracle.effects.Topic;
-import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.effects.state.PendingSideEffect;
 import dev.coracle.internal.rpc.RpcClientUtils;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.PublisherRegistration;
+import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.time.Instant;
@@ -30,7 +30,7 @@ public final class EventBatchSender implements OutboxBatchSender {
     static final String HELD =
             "this cluster was restored or recovered, and publishes nothing until an operator allows it with `cluster effects --release`";
 
-    private final Map<String, PublisherRegistration<?>> publishers;
+    private final Map<String, EventPublisherRegistration<?>> publishers;
     private final Function<String, Executor> threads;
     private final long clusterId;
     private final String setting;
@@ -53,22 +53,22 @@ public final class EventBatchSender implements OutboxBatchSender {
     @Override
     public void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         String topic = batch.address().name();
-        PublisherRegistration<?> publisher = publishers.get(topic);
+        EventPublisherRegistration<?> publisher = publishers.get(topic);
         if (batch.origin().publishingCluster() != clusterId) {
-            reply.failed(ReplyCallbacks.refused(HELD));
+            reply.failed(ReplyCallbackFactory.refused(HELD));
         } else if (publisher == null) {
-            reply.failed(ReplyCallbacks.refused("the leader has no " + setting + " for this topic"));
+            reply.failed(ReplyCallbackFactory.refused("the leader has no " + setting + " for this topic"));
         } else {
             try {
                 executors.computeIfAbsent(topic, threads).execute(() -> publish(publisher, batch, reply));
             } catch (RejectedExecutionException | OutOfMemoryError noThread) {
-                reply.failed(ReplyCallbacks.refused("there is no thread for its publisher: " + noThread));
+                reply.failed(ReplyCallbackFactory.refused("there is no thread for its publisher: " + noThread));
             }
         }
     }
 
     private static <T> void publish(
-            PublisherRegistration<T> target, OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
+            EventPublisherRegistration<T> target, OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         try {
             String source = HexFormat.of().toHexDigits(batch.origin().identity());
             List<Event<T>> events = new ArrayList<>(batch.items().size());
@@ -97,11 +97,11 @@ public final class EventBatchSender implements OutboxBatchSender {
             return topic.codec().decode(item.payload().clone());
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
-                    "the event " + item.id() + " cannot be decoded: " + ApplicationCodeGuard.describe(e), e);
+                    "the event " + item.id() + " cannot be decoded: " + ApplicationCodeInvoker.describe(e), e);
         }
     }
 
     private static Failure failed(Throwable thrown) {
-        return ReplyCallbacks.refused("its publisher has failed with " + ApplicationCodeGuard.describe(thrown));
+        return ReplyCallbackFactory.refused("its publisher has failed with " + ApplicationCodeInvoker.describe(thrown));
     }
 }

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.node.Failure;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * survives a change of leader.
  */
 public final class GroupDeletionFence {
-    static final Failure REFUSAL = ReplyCallbacks.refused(OutboxAndTimerState.CLOSED);
+    static final Failure REFUSAL = ReplyCallbackFactory.refused(OutboxAndTimerState.CLOSED);
 
     private record Local(boolean isComplete, long untilNanos) {}
 
@@ -69,11 +69,11 @@ public final class GroupDeletionFence {
             proposals.propose(
                     new OutboxAndTimerLogEntry.CloseGroup(nowMillis + millis, clusterId),
                     deadlineNanos,
-                    ReplyCallbacks.onDone(reply, applied -> next.run()));
+                    ReplyCallbackFactory.onDone(reply, applied -> next.run()));
         } else if (isKnown && state.isRecording()) {
             next.run();
         } else {
-            proposals.barrier(ReplyCallbacks.onDone(reply, index -> next.run()));
+            proposals.barrier(ReplyCallbackFactory.onDone(reply, index -> next.run()));
         }
     }
 

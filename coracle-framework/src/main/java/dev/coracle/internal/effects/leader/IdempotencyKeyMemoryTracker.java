@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -10,11 +10,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class IdempotencyKeyMemoryTracker {
     private final OutboxAndTimerMemoryLimits limits;
     private final OutboxAndTimerThread worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
     public IdempotencyKeyMemoryTracker(
-            OutboxAndTimerMemoryLimits limits, OutboxAndTimerThread worker, MemberTiming timing) {
+            OutboxAndTimerMemoryLimits limits, OutboxAndTimerThread worker, MemberClockAndTimeouts timing) {
         this.limits = limits;
         this.worker = worker;
         this.timing = timing;

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.MessagePayload;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
@@ -38,7 +38,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
     public void send(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         MessageRecipientIdRecorder.Target target = addresses.targetOf(batch.address());
         if (batch.origin().isHeldCopy()) {
-            reply.failed(ReplyCallbacks.refused(HELD));
+            reply.failed(ReplyCallbackFactory.refused(HELD));
         } else if (target == null) {
             addresses.update(batch, reply);
         } else {
@@ -62,7 +62,7 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
                 .max()
                 .orElse(0);
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        Reply<DeliveryReceipt> checked = ReplyCallbacks.onDone(reply, receipt -> check(batch, target, receipt, reply));
+        Reply<DeliveryReceipt> checked = ReplyCallbackFactory.onDone(reply, receipt -> check(batch, target, receipt, reply));
         // Before sending, make sure that all hosts run the application version that the messages need. If the
         // recipient's leader ran an older version, it could not decode the messages and would return them to the
         // sender.
@@ -84,10 +84,10 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
         if (!batch.items().get(0).id().isAfter(receipt.last())) {
             reply.done(receipt);
         } else if (batch.acceptsGap() || receipt.last().equals(batch.predecessor())) {
-            reply.failed(ReplyCallbacks.failure(Failure.Kind.LOST, "the first message has not reached its log"));
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.LOST, "the first message has not reached its log"));
         } else {
             gaps.note(batch.address().name(), target, receipt);
-            reply.failed(ReplyCallbacks.refused(MessageGapTracker.describe(batch.predecessor(), receipt.last())));
+            reply.failed(ReplyCallbackFactory.refused(MessageGapTracker.describe(batch.predecessor(), receipt.last())));
         }
     }
 }

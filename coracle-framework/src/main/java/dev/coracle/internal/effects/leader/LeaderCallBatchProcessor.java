@@ -3,14 +3,14 @@ package dev.coracle.internal.effects.leader;
 import dev.coracle.Codec;
 import dev.coracle.Member;
 import dev.coracle.effects.DecidingStateMachine;
-import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.request.PausableLeaderActivity;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.node.Failure;
@@ -46,7 +46,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
      * The failure of a call during which the state machine threw an exception. The caller may retry the call. The
      * framework does not retry it automatically on the next leader.
      */
-    private static final Failure MACHINE_FAILED = ReplyCallbacks.failure(
+    private static final Failure MACHINE_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.REFUSED_TRANSFER, "the leader's state machine has failed during the call; see its log");
 
     /**
@@ -67,11 +67,11 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     private final Conditions conditions;
     private final RunningCommandTracker tracker;
     private final OutboxAndTimerEntryProposer proposals;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final OutboxAndTimerThread worker;
     private final Consumer<Throwable> stop;
     private final PendingLeaderCallQueue<R> calls;
-    private final WakeUpScheduler alarm;
+    private final LeaderWakeUpScheduler alarm;
 
     /**
      * True while a batch of calls is being prepared or handled, or its command is in flight. Only one batch is
@@ -121,7 +121,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
         commands = settings.commands;
         timing = proposals.timing();
         calls = new PendingLeaderCallQueue<>(timing, worker, settings.maxPendingBytes);
-        alarm = new WakeUpScheduler(timing, worker);
+        alarm = new LeaderWakeUpScheduler(timing, worker);
         machine.setEnvironment(new StateMachineMemberAdapter(settings, timing::nanoTime, blockingExecutor, this::wake));
     }
 
@@ -189,7 +189,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
      */
     public void refuseUnfinishedCall() {
         calls.failRunning(
-                ReplyCallbacks.refused(
+                ReplyCallbackFactory.refused(
                         "the call had not returned when its leader stopped, and may be the cause, so it is not repeated at another member"));
     }
 
@@ -200,7 +200,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
             return;
         }
         long deadlineNanos = timing.requestDeadlineNanos();
-        Reply<Long> onApplier = ReplyCallbacks.of(
+        Reply<Long> onApplier = ReplyCallbackFactory.of(
                 index -> {
                     readyTerm = term;
                     turn();
@@ -282,7 +282,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
         Check.that(command.isPresent(), "calls were answered without a command");
         byte[] data = CoracleLogFormat.INSTANCE.wrap(commands.encode(command.orElseThrow()));
         long deadlineNanos = turn.deadlineNanos();
-        Reply<@Nullable Object> reply = ReplyCallbacks.<@Nullable Object>of(
+        Reply<@Nullable Object> reply = ReplyCallbackFactory.<@Nullable Object>of(
                 applied -> onApplied(turn, answers), failure -> onFailure(answers, failure));
         conditions.beginPolicy.beforeCommand(
                 CompatibilityVersion.NONE, deadlineNanos, reply, () -> proposals.propose(data, deadlineNanos, reply));
@@ -306,7 +306,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     private void onFailure(List<PendingLeaderCallQueue.Answered<R>> answers, Failure failure) {
         pause();
         Failure told = failure.kind() == Failure.Kind.COMMAND_REFUSED
-                ? ReplyCallbacks.failure(Failure.Kind.LOST, failure.text())
+                ? ReplyCallbackFactory.failure(Failure.Kind.LOST, failure.text())
                 : failure;
         answers.forEach(each -> each.call().reply().failed(told));
     }
@@ -341,10 +341,10 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
                     return Optional.of(new Call(
                             this,
                             next,
-                            ApplicationCodeGuard.call(
+                            ApplicationCodeInvoker.call(
                                     commands::decode, next.task().request())));
-                } catch (ApplicationCodeGuard.FailedException e) {
-                    calls.refuse(next, ReplyCallbacks.refused("the call cannot be decoded: " + e.getMessage()));
+                } catch (ApplicationCodeInvoker.FailedException e) {
+                    calls.refuse(next, ReplyCallbackFactory.refused("the call cannot be decoded: " + e.getMessage()));
                 }
             }
             return Optional.empty();
@@ -418,12 +418,12 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
         @Override
         public void transferLeadership(long voter) {
             Objects.requireNonNull(proposals.node().get())
-                    .transferLeadership(voter, timing.nanoTime() + timing.electionNanos(), ReplyCallbacks.ignored());
+                    .transferLeadership(voter, timing.nanoTime() + timing.electionNanos(), ReplyCallbackFactory.ignored());
         }
 
         @Override
         public void deferCalls(String reason) {
-            calls.failWaiting(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, reason));
+            calls.failWaiting(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, reason));
         }
 
         @Override
@@ -460,7 +460,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
 
         @Override
         public void defer(String reason) {
-            calls.refuse(waiting, ReplyCallbacks.failure(Failure.Kind.NO_LEADER, reason));
+            calls.refuse(waiting, ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, reason));
         }
 
         @Override

@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.OutboxAddress;
@@ -57,7 +57,7 @@ public final class MessageAckFetcher {
         if (readyTerm.getAsLong() == proposals.node().term() || isFromOwnSet(batch)) {
             check.run();
         } else {
-            proposals.catchUp(deadlineNanos, ReplyCallbacks.onDone(reply, index -> check.run()));
+            proposals.catchUp(deadlineNanos, ReplyCallbackFactory.onDone(reply, index -> check.run()));
         }
     }
 
@@ -80,12 +80,12 @@ public final class MessageAckFetcher {
         }
         MessageRecipientIdRecorder.Target target = addresses.targetOf(address);
         if (target == null) {
-            reply.failed(ReplyCallbacks.refused("the recipient's host has not heard of the sender yet"));
+            reply.failed(ReplyCallbackFactory.refused("the recipient's host has not heard of the sender yet"));
             return;
         }
         // If the query to the sender fails, report the failure as a timeout. The sender then retries its messages with
         // a longer deadline.
-        Reply<DeliveryReceipt> answer = ReplyCallbacks.of(
+        Reply<DeliveryReceipt> answer = ReplyCallbackFactory.of(
                 receipt -> acknowledge(address, receipt, deadlineNanos, reply, next),
                 failure -> reply.failed(new Failure(
                         Failure.Kind.TIMED_OUT,
@@ -107,7 +107,7 @@ public final class MessageAckFetcher {
             // messages would never be appended.
             proposals.propose(
                     new OutboxAndTimerLogEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
-                    ReplyCallbacks.onDone(
+                    ReplyCallbackFactory.onDone(
                             reply, applied -> next.accept(proposals.timing().requestDeadlineNanos())));
         }
     }

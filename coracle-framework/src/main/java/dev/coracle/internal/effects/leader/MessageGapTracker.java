@@ -2,7 +2,7 @@ package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Gap;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.DeliveryReceipt;
 import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
@@ -66,7 +66,7 @@ public final class MessageGapTracker {
         addresses.bind(group, deadlineNanos, reply, () -> {
             MessageRecipientIdRecorder.Target target = addresses.targetOf(OutboxAddress.ofGroup(group));
             if (target == null) {
-                reply.failed(ReplyCallbacks.refused("group: the leader's host does not know \"" + group + "\""));
+                reply.failed(ReplyCallbackFactory.refused("group: the leader's host does not know \"" + group + "\""));
                 return;
             }
             EffectId before = state.lastMessageUpTo(group, EffectId.NONE);
@@ -75,7 +75,7 @@ public final class MessageGapTracker {
                             OutboxAndTimerQueryTask.receiptFor(
                                     group, state.origin().identity()),
                             deadlineNanos,
-                            ReplyCallbacks.<DeliveryReceipt>onDone(reply, receipt -> {
+                            ReplyCallbackFactory.<DeliveryReceipt>onDone(reply, receipt -> {
                                 EffectId delivered = state.lastMessageUpTo(group, receipt.last());
                                 // There is no gap if the recipient's last message lies between this group's last
                                 // delivered message before the query and the one after it. An exact match cannot be
@@ -144,7 +144,7 @@ public final class MessageGapTracker {
         if (has(group)) {
             log.run();
         } else {
-            compare(group, deadlineNanos, ReplyCallbacks.of(none -> {}, failure -> log.run()), log);
+            compare(group, deadlineNanos, ReplyCallbackFactory.of(none -> {}, failure -> log.run()), log);
         }
     }
 
@@ -157,14 +157,14 @@ public final class MessageGapTracker {
         Found gap = found.get(group);
         if (!exists) {
             reply.failed(
-                    ReplyCallbacks.refused(
+                    ReplyCallbackFactory.refused(
                             "group: the leader has found no gap in its messages to that group; the status of the effects names those with a gap"));
         } else if (gap != null && state.isRecording()) {
             proposals.propose(gap.ends, deadlineNanos, reply);
         } else if (state.positions().delivered().containsKey(group)) {
             proposals.propose(new OutboxAndTimerLogEntry.AcceptGap(group), deadlineNanos, reply);
         } else {
-            reply.failed(ReplyCallbacks.refused("the sender knows of no message to \"" + group
+            reply.failed(ReplyCallbackFactory.refused("the sender knows of no message to \"" + group
                     + "\". Accept this gap when one waits, or after `cluster require --level 8`"));
         }
     }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectId;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
@@ -113,9 +113,9 @@ public final class MessageRecipientIdRecorder {
     void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
         String name = GroupNames.setOf(group);
         if (mayHaveMissedDeletion(name)) {
-            recipients.catchUp(ReplyCallbacks.of(
+            recipients.catchUp(ReplyCallbackFactory.of(
                     current -> correct(name, deadlineNanos, reply, next),
-                    failure -> reply.failed(ReplyCallbacks.refused(failure.text()))));
+                    failure -> reply.failed(ReplyCallbackFactory.refused(failure.text()))));
         } else {
             correct(name, deadlineNanos, reply, next);
         }
@@ -142,14 +142,14 @@ public final class MessageRecipientIdRecorder {
         if (entry == null) {
             next.run();
         } else if (awaitsRestore(name, catalogue) && !mayForget(name)) {
-            reply.failed(ReplyCallbacks.refused(
+            reply.failed(ReplyCallbackFactory.refused(
                     "\"" + state.origin().group() + "\" still has messages for an earlier group named \"" + name
                             + "\"; have them returned with `cluster effects --accept-gaps`"));
         } else {
             proposals.propose(
                     entry,
                     deadlineNanos,
-                    ReplyCallbacks.onDone(reply, applied -> correct(name, deadlineNanos, reply, next)));
+                    ReplyCallbackFactory.onDone(reply, applied -> correct(name, deadlineNanos, reply, next)));
         }
     }
 
@@ -170,7 +170,7 @@ public final class MessageRecipientIdRecorder {
         GroupCatalogueState known = recipients.catalogue();
         GroupMetadata first = known.first(name);
         if (batch.address().kind() == OutboxAddress.Kind.GROUP && !batch.acceptsGap() && awaitsRestore(name, known)) {
-            reply.failed(ReplyCallbacks.refused(MessageGapTracker.RECIPIENT_GONE));
+            reply.failed(ReplyCallbackFactory.refused(MessageGapTracker.RECIPIENT_GONE));
             return;
         } else if (batch.address().kind() == OutboxAddress.Kind.GROUP
                 || !recipients.mayBeDeleted()
@@ -180,7 +180,7 @@ public final class MessageRecipientIdRecorder {
         }
         // Bring this host's catalogue up to date first, because it may not show yet that the recipient was created or
         // recreated.
-        recipients.catchUp(ReplyCallbacks.of(
+        recipients.catchUp(ReplyCallbackFactory.of(
                 current -> propose(
                         !current.has(name) && isGone(name, batch, current)
                                 ? new OutboxAndTimerLogEntry.Abandon(name, RecipientNameBinding.NONE, batch.last())
@@ -203,9 +203,9 @@ public final class MessageRecipientIdRecorder {
 
     private void propose(@Nullable OutboxAndTimerLogEntry entry, Reply<DeliveryReceipt> reply) {
         if (entry == null) {
-            reply.failed(ReplyCallbacks.refused("the hosts have no such group; declare, create or restore it"));
+            reply.failed(ReplyCallbackFactory.refused("the hosts have no such group; declare, create or restore it"));
         } else {
-            proposals.propose(entry, ReplyCallbacks.onDone(reply, applied -> reply.done(DeliveryReceipt.NONE)));
+            proposals.propose(entry, ReplyCallbackFactory.onDone(reply, applied -> reply.done(DeliveryReceipt.NONE)));
         }
     }
 
@@ -333,7 +333,7 @@ public final class MessageRecipientIdRecorder {
             sweeping = false;
             again.run();
         };
-        corrections.stream().skip(1).forEach(entry -> proposals.propose(entry, ReplyCallbacks.ignored()));
+        corrections.stream().skip(1).forEach(entry -> proposals.propose(entry, ReplyCallbackFactory.ignored()));
         proposals.propose(
                 corrections.get(0),
                 worker.<@Nullable Object>reply(

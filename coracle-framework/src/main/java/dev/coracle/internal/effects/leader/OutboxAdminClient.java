@@ -4,7 +4,7 @@ import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsControl;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.PendingTimer;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.future.RequestPromise;
 import dev.coracle.internal.request.LeaderTask;
@@ -45,7 +45,7 @@ public record OutboxAdminClient(Sender sender, @Nullable OutboxAdminRequestHandl
                                 requests.newRequest(promise, PendingRequestTracker.REQUEST_OVERHEAD_BYTES);
                         if (pending.tryAdmit()) {
                             Reply<A> reply =
-                                    ReplyCallbacks.onDone(pending, answer -> pending.done(result.apply(answer)));
+                                    ReplyCallbackFactory.onDone(pending, answer -> pending.done(result.apply(answer)));
                             new RetryingRequest<>(
                                             requests.route(),
                                             task,
@@ -61,7 +61,7 @@ public record OutboxAdminClient(Sender sender, @Nullable OutboxAdminRequestHandl
 
     /** Wraps a reply so that, if the leader's version does not support the task, the failure message says so. */
     public static <A> Reply<A> explaining(LeaderTask<A> task, Reply<A> reply) {
-        return ReplyCallbacks.of(
+        return ReplyCallbackFactory.of(
                 reply::done,
                 failure -> reply.failed(
                         RpcClientUtils.isUnknownKind(task.kind(), failure.text())

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
@@ -38,7 +38,7 @@ public record OutboxAdminRequestHandler(
 
     private void act(OutboxAdminTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
         Runnable answer = () -> reply.done(report.status());
-        Reply<@Nullable Object> applied = ReplyCallbacks.onDone(reply, result -> answer.run());
+        Reply<@Nullable Object> applied = ReplyCallbackFactory.onDone(reply, result -> answer.run());
         switch (task.action()) {
             case STATUS -> answer.run();
             case RELEASE -> log(new OutboxAndTimerLogEntry.Release(clusterId), deadlineNanos, applied);

@@ -1,14 +1,14 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.GroupMemberIdentity;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.Failure;
@@ -25,7 +25,7 @@ public final class OutboxAndTimerEnablementPolicy {
     private final BooleanSupplier hasHistory;
     private final MemberVersionProvider versions;
     private final CommandVersionGate gate;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final RequiredVersionProposer logVersion;
     private final int since;
 
@@ -135,7 +135,7 @@ public final class OutboxAndTimerEnablementPolicy {
             // Try to enable effects first, so that a new cluster of an already upgraded application does not drop the
             // effects of its first commands.
             effects.await(
-                    deadlineNanos, ReplyCallbacks.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)), next);
+                    deadlineNanos, ReplyCallbackFactory.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)), next);
         } else {
             next.run();
         }
@@ -183,7 +183,7 @@ public final class OutboxAndTimerEnablementPolicy {
         } else if (versions.lowestApplicationVersion() >= since) {
             effects.await(deadlineNanos, reply, done);
         } else {
-            reply.failed(ReplyCallbacks.refused("not all members have version " + since));
+            reply.failed(ReplyCallbackFactory.refused("not all members have version " + since));
         }
     }
 }

@@ -22,7 +22,7 @@ final class OutboxAndTimerEnablementProposer {
 
     private final OutboxAndTimerState state;
     private final OutboxAndTimerEntryProposer proposals;
-    private final RequestsAwaitingLogEntryQueue begun;
+    private final DeferredRequestQueue begun;
     private final VersionCheck versions;
     private final Supplier<OutboxAndTimerLogEntry.Begin> entries;
     private final String group;
@@ -45,7 +45,7 @@ final class OutboxAndTimerEnablementProposer {
             boolean active) {
         this.state = state;
         this.proposals = proposals;
-        begun = new RequestsAwaitingLogEntryQueue(
+        begun = new DeferredRequestQueue(
                 proposals, timer, "begun the group's effects", this::isApplied, this::logNext);
         this.versions = versions;
         this.group = group;

@@ -1,9 +1,9 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.EntryEnvelope;
 import dev.coracle.node.RaftNode;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Proposes the framework's own entries about events, messages and timers, as well as empty barrier entries, to a
  * group's Raft node. Proposals fail unless this member is the leader. Thread-safe.
  */
-public record OutboxAndTimerEntryProposer(RaftNodeHolder node, MemberTiming timing, EntryTimestampClock clock) {
+public record OutboxAndTimerEntryProposer(DeferredRaftNodeReference node, MemberClockAndTimeouts timing, EntryTimestampClock clock) {
     long nowMillis() {
         return clock.nowMillis();
     }

@@ -4,7 +4,7 @@ import dev.coracle.effects.DecidingStateMachine;
 import dev.coracle.effects.DecidingStateMachine.StoredWork;
 import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.EventSourceIdentity;
 import dev.coracle.internal.effects.state.OutboxAddress;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
@@ -233,6 +233,6 @@ public final class OutboxAndTimerStatusReporter {
                         .map(largest -> "; " + describe(largest))
                         .orElse("")
                 : "";
-        return ReplyCallbacks.failure(Failure.Kind.OVERLOADED, "the group is full: " + full.describe() + cause);
+        return ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, "the group is full: " + full.describe() + cause);
     }
 }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.function.Consumer;
@@ -36,7 +36,7 @@ public final class OutboxAndTimerThread implements AutoCloseable {
      * effect processing thread.
      */
     <T extends @Nullable Object> Reply<T> reply(Consumer<? super T> next, Consumer<Failure> onFailure) {
-        return ReplyCallbacks.<T>of(
+        return ReplyCallbackFactory.<T>of(
                 result -> schedule(() -> next.accept(result), 0),
                 failure -> schedule(() -> onFailure.accept(failure), 0));
     }

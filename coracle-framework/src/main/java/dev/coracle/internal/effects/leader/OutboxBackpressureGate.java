@@ -1,6 +1,6 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.CommandAdmissionGate;
@@ -71,10 +71,10 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
             Proposer propose) {
         int bytes = data.length + Long.BYTES;
         if (leaderDecides) {
-            reply.failed(ReplyCallbacks.refused(
+            reply.failed(ReplyCallbackFactory.refused(
                     "only the leader of this group proposes commands; use the client of its library"));
         } else if (bytes > maxProposalBytes) {
-            reply.failed(ReplyCallbacks.failure(
+            reply.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.TOO_LARGE,
                     "data: " + bytes + " bytes, must not exceed maxProposalBytes " + maxProposalBytes));
         } else if (!beginPolicy.isRelevant() && !pacer.isUsed() && !hasKey(data)) {

@@ -1,10 +1,10 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.rpc.MemberList;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.Check;
@@ -36,7 +36,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     private static final int HANG_TIMEOUTS = 2;
 
     private static final Failure LATE =
-            ReplyCallbacks.failure(Failure.Kind.OVERLOADED, "the leader has not begun the call in time");
+            ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, "the leader has not begun the call in time");
 
     record Waiting<R extends @Nullable Object>(StateMachineCallTask<R> task, long deadlineNanos, Reply<R> reply) {
         long bytes() {
@@ -46,7 +46,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
 
     record Answered<R extends @Nullable Object>(Waiting<R> call, R answer) {}
 
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final OutboxAndTimerThread worker;
     private final long maxBytes;
 
@@ -57,12 +57,12 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     private long runningSinceNanos;
     private long waitingBytes;
     private boolean expiryIsDue;
-    private Failure notLeading = ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the member does not lead yet");
+    private Failure notLeading = ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the member does not lead yet");
 
     /** The term in which this member is the leader, or 0 if it is not. Written under the lock. */
     private volatile long term;
 
-    PendingLeaderCallQueue(MemberTiming timing, OutboxAndTimerThread worker, long maxBytes) {
+    PendingLeaderCallQueue(MemberClockAndTimeouts timing, OutboxAndTimerThread worker, long maxBytes) {
         this.timing = timing;
         this.worker = worker;
         this.maxBytes = maxBytes;
@@ -82,7 +82,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
             return notLeading;
         }
         if (waitingBytes + call.bytes() > maxBytes) {
-            return ReplyCallbacks.failure(
+            return ReplyCallbackFactory.failure(
                     Failure.Kind.OVERLOADED,
                     "calls of " + waitingBytes + " bytes wait at the leader, maxPendingBytes is " + maxBytes);
         }
@@ -161,7 +161,7 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
             failed.addAll(remove(call -> true));
             Waiting<R> slow = running;
             if (slow != null) {
-                Failure hung = ReplyCallbacks.refused(
+                Failure hung = ReplyCallbackFactory.refused(
                         "the call has hung the state machine of its leader, so it is not repeated at another member. Make it quick");
                 worker.schedule(
                         () -> refuse(slow, hung),

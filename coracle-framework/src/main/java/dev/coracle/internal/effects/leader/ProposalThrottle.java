@@ -1,7 +1,7 @@
 package dev.coracle.internal.effects.leader;
 
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
 import java.util.ArrayDeque;
@@ -41,7 +41,7 @@ public final class ProposalThrottle {
      */
     private static final int DECAY = 256;
 
-    private static final Failure LATE = ReplyCallbacks.failure(
+    private static final Failure LATE = ReplyCallbackFactory.failure(
             Failure.Kind.OVERLOADED,
             "the leader has not applied the earlier commands in time, and limits how many may have effects at once");
 
@@ -50,7 +50,7 @@ public final class ProposalThrottle {
      * is needed.
      */
     private static final Failure STEP_FAILED =
-            ReplyCallbacks.failure(Failure.Kind.UNKNOWN, "proposing has failed with an error; see the leader's log");
+            ReplyCallbackFactory.failure(Failure.Kind.UNKNOWN, "proposing has failed with an error; see the leader's log");
 
     private record Waiting(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {}
 
@@ -193,7 +193,7 @@ public final class ProposalThrottle {
             covered = inDoubt;
         }
         try {
-            proposals.barrier(ReplyCallbacks.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
+            proposals.barrier(ReplyCallbackFactory.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
         } catch (RuntimeException | Error e) {
             // The barrier entry was not proposed. Clear barrierIsOpen, so that the next request tries to propose it
             // again.

@@ -1,12 +1,12 @@
 package dev.coracle.internal.effects.leader;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.Failure;
@@ -28,7 +28,7 @@ public final class RequiredVersionProposer {
     private final CommandVersionGate gate;
     private final OutboxAndTimerEntryProposer proposals;
     private final OutboxAndTimerThread worker;
-    private final RequestsAwaitingLogEntryQueue upToDate;
+    private final DeferredRequestQueue upToDate;
 
     /**
      * The application version that this host runs, which is the highest one that this class may have to record in the
@@ -73,7 +73,7 @@ public final class RequiredVersionProposer {
         this.proposals = proposals;
         this.worker = worker;
         ownApplication = settings.group.isEmpty() ? 0 : settings.applicationVersion;
-        upToDate = new RequestsAwaitingLogEntryQueue(
+        upToDate = new DeferredRequestQueue(
                 proposals,
                 timer,
                 "logged the required version",
@@ -142,7 +142,7 @@ public final class RequiredVersionProposer {
             } else {
                 // The log entry with the required version was proposed before this command arrived, and has a lower
                 // version than the command needs. Fail the command, so that its sender retries.
-                reply.failed(ReplyCallbacks.failure(
+                reply.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
             }
         });
@@ -157,7 +157,7 @@ public final class RequiredVersionProposer {
             next.run();
             return;
         }
-        MemberTiming timing = proposals.timing();
+        MemberClockAndTimeouts timing = proposals.timing();
         versions.askFounders(founded -> {
             awaitsOperator = founded.filter(CompatibilityVersion::isNone).isPresent();
             if (founded.isPresent() && !founded.get().isNone()) {
@@ -180,7 +180,7 @@ public final class RequiredVersionProposer {
         gate.pass(
                 version,
                 deadlineNanos,
-                ReplyCallbacks.of(none -> {}, failure -> {
+                ReplyCallbackFactory.of(none -> {}, failure -> {
                     if (failure.kind() == Failure.Kind.REFUSED_TRANSFER
                             && deadlineNanos - proposals.timing().nanoTime() > pauseNanos) {
                         worker.schedule(() -> raise(version, deadlineNanos, next), pauseNanos);
@@ -211,7 +211,7 @@ public final class RequiredVersionProposer {
                     proposals.timing().electionNanos());
             raiseIfNew(() -> await(
                     proposals.timing().requestDeadlineNanos(),
-                    ReplyCallbacks.of(none -> {}, failure -> rest.run()),
+                    ReplyCallbackFactory.of(none -> {}, failure -> rest.run()),
                     rest));
         }
     }

@@ -4,7 +4,7 @@ import dev.coracle.Codec;
 import dev.coracle.CommandRefusedException;
 import dev.coracle.EntryInfo;
 import dev.coracle.effects.EffectId;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
 import dev.coracle.internal.state.ClientSessionTable;
 import dev.coracle.internal.state.OutboxAndTimerStateHandler;
@@ -99,11 +99,11 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
             return payload(fingerprint, NULL_RESULT, new byte[0]);
         }
         try {
-            byte[] bytes = ApplicationCodeGuard.call(encodeResult, result);
+            byte[] bytes = ApplicationCodeInvoker.call(encodeResult, result);
             if (bytes.length <= ClientSessionTable.MAX_RESULT_BYTES) {
                 return payload(fingerprint, RESULT, bytes);
             }
-        } catch (ApplicationCodeGuard.FailedException e) {
+        } catch (ApplicationCodeInvoker.FailedException e) {
             e.log(log.named("the result of entry " + entry.index() + " cannot be encoded; its command is applied"));
         }
         return payload(fingerprint, RESULT_GONE, new byte[0]);

@@ -93,7 +93,7 @@ public sealed interface OutboxAndTimerLogEntry {
 
     /**
      * Removes delivered events or messages from the outboxes in {@code ids}, up to the ID given for each outbox. Before
-     * that, raises the group's {@linkplain BackupBarriers backup mark} to {@code mark}. The mark is the number of the
+     * that, raises the group's {@linkplain BackupCutoffCalculator backup mark} to {@code mark}. The mark is the number of the
      * latest backup, and keeps a backup of several groups consistent.
      */
     record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements OutboxAndTimerLogEntry {

@@ -64,7 +64,7 @@ public final class OutboxAndTimerState {
      *
      * @param predecessor the ID of the event or message that precedes the first item
      * @param acceptsGap whether the receiver should accept the first item even if it has not received that predecessor
-     * @param mark the sender's {@linkplain BackupBarriers backup mark}, which is the number of its latest consistent
+     * @param mark the sender's {@linkplain BackupCutoffCalculator backup mark}, which is the number of its latest consistent
      *     backup
      * @param items the events or messages; never empty
      */
@@ -93,7 +93,7 @@ public final class OutboxAndTimerState {
     GroupOutboxRegistry outboxes = new GroupOutboxRegistry();
     DueTimeOrderedSet timers = new DueTimeOrderedSet();
     DueTimeOrderedSet keys = new DueTimeOrderedSet();
-    BackupBarriers marks = new BackupBarriers(0);
+    BackupCutoffCalculator marks = new BackupCutoffCalculator(0);
     volatile SideEffectChecksumBuffer digests = new SideEffectChecksumBuffer();
 
     volatile OutboxAndTimerLogEntry.CloseGroup closure = OutboxAndTimerLogEntry.CloseGroup.OPEN;
@@ -428,7 +428,7 @@ public final class OutboxAndTimerState {
 
     /**
      * Returns the index of this group's last log entry that belongs in the cluster-wide backup with sequence number
-     * {@code mark}. See {@link BackupBarriers#lastIndexBefore}.
+     * {@code mark}. See {@link BackupCutoffCalculator#lastIndexBefore}.
      */
     public synchronized OptionalLong lastIndexBefore(long mark) {
         return marks.lastIndexBefore(mark);
@@ -499,7 +499,7 @@ public final class OutboxAndTimerState {
         OutboxAndTimerState read = new OutboxAndTimerState();
         read.normalizing = version >= NORMALIZING;
         read.origin = EventSourceIdentity.read(in);
-        read.marks = new BackupBarriers(in.readLong());
+        read.marks = new BackupCutoffCalculator(in.readLong());
         read.returned = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
             read.received.put(in.readLong(), PendingSideEffect.readId(in));

@@ -1,14 +1,14 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupHostLayout;
+import dev.coracle.internal.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.AwaitLeaderTask;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
@@ -45,7 +45,7 @@ public final class GroupCreator {
          * Returns a copy of this request whose shard count is taken from the hosts' configurations. The count is the
          * highest one that any host declares for the requested name, or 0 if no host declares shards with that name.
          */
-        Request asDeclared(HostPlacementInfoSet answers) {
+        Request asDeclared(HostZonesAndCapacities answers) {
             int shards = answers.declarers(group.name()).values().stream()
                     .mapToInt(GroupDeclaration::shards)
                     .max()
@@ -77,7 +77,7 @@ public final class GroupCreator {
     public void create(String name, String type, long deadlineNanos, Reply<VoidResult> reply) {
         Reply<VoidResult> counted = editor.bounded(
                 deadlineNanos,
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         done -> {
                             open.decrementAndGet();
                             reply.done(done);
@@ -87,7 +87,7 @@ public final class GroupCreator {
                             reply.failed(failure);
                         }));
         if (open.incrementAndGet() > MAX_WAITING) {
-            counted.failed(ReplyCallbacks.failure(
+            counted.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.OVERLOADED, MAX_WAITING + " groups are being created already; wait for them"));
             return;
         }
@@ -99,12 +99,12 @@ public final class GroupCreator {
             if (editor.state().has(name)) {
                 editor.catchUp(
                         editor.timing().nanoTime() + Math.min(editor.timing().electionNanos(), leftNanos / 4),
-                        ReplyCallbacks.of(current -> submit(request, 0), noMajority -> askExisting(request, 0)));
+                        ReplyCallbackFactory.of(current -> submit(request, 0), noMajority -> askExisting(request, 0)));
             } else {
                 submit(request, 0);
             }
         } catch (IllegalArgumentException e) {
-            counted.failed(ReplyCallbacks.refused(String.valueOf(e.getMessage())));
+            counted.failed(ReplyCallbackFactory.refused(String.valueOf(e.getMessage())));
         }
     }
 
@@ -120,7 +120,7 @@ public final class GroupCreator {
             submit(request, 0);
             return;
         }
-        Reply<VoidResult> reply = ReplyCallbacks.of(
+        Reply<VoidResult> reply = ReplyCallbackFactory.of(
                 done -> {
                     if (shard + 1 < rows.size()) {
                         editor.schedule(() -> askExisting(request, shard + 1), 0);
@@ -157,7 +157,7 @@ public final class GroupCreator {
         editor.change(
                 nowNanos + Math.min(leftNanos, editor.timing().requestNanos()),
                 round::decide,
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         state -> endRound(round, request -> awaitLeader(request, state, 0)),
                         failure -> endRound(round, request -> request.reply.failed(failure))));
     }
@@ -180,7 +180,7 @@ public final class GroupCreator {
             submit(request, editor.timing().tickNanos() / 10);
             return;
         }
-        Reply<VoidResult> reply = ReplyCallbacks.of(
+        Reply<VoidResult> reply = ReplyCallbackFactory.of(
                 done -> {
                     if (shard + 1 < names.size()) {
                         editor.schedule(() -> awaitLeader(request, state, shard + 1), 0);
@@ -188,7 +188,7 @@ public final class GroupCreator {
                         request.reply.done(done);
                     }
                 },
-                failure -> request.reply.failed(ReplyCallbacks.failure(
+                failure -> request.reply.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.UNKNOWN, "the group was recorded, but takes no commands: " + failure.text())));
         new RetryingRequest<>(route, new AwaitLeaderTask(), request.deadlineNanos, reply).begin();
     }
@@ -208,10 +208,10 @@ public final class GroupCreator {
         }
 
         @Nullable
-        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers) {
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostZonesAndCapacities answers) {
             PlacementPlanner planner = new PlacementPlanner(state, answers);
             Map<String, GroupDeclaration> added = new LinkedHashMap<>();
-            Map<String, GroupHostLayout> layouts = new TreeMap<>();
+            Map<String, DesiredGroupHosts> layouts = new TreeMap<>();
             int groups = 0;
             requests.replaceAll(request -> request.asDeclared(answers));
             for (Iterator<Request> each = requests.iterator(); each.hasNext(); ) {
@@ -223,7 +223,7 @@ public final class GroupCreator {
                         NewGroupPreconditions.requireRoom(
                                 state, (long) groups + group.groupNames().size());
                         int count = types.replicas().getOrDefault(group.traits().type(), 0);
-                        Map<String, GroupHostLayout> placed = new TreeMap<>();
+                        Map<String, DesiredGroupHosts> placed = new TreeMap<>();
                         group.groupNames()
                                 .forEach(name -> placed.put(
                                         name,
@@ -239,8 +239,8 @@ public final class GroupCreator {
                     String text = String.valueOf(e.getMessage());
                     request.reply.failed(
                             state.nextKey() == proposedKey
-                                    ? ReplyCallbacks.failure(Failure.Kind.UNKNOWN, text)
-                                    : ReplyCallbacks.refused(text));
+                                    ? ReplyCallbackFactory.failure(Failure.Kind.UNKNOWN, text)
+                                    : ReplyCallbackFactory.refused(text));
                 }
             }
             proposedKey = state.nextKey();

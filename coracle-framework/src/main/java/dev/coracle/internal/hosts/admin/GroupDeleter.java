@@ -2,13 +2,13 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.DeletionReport;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.effects.state.MessagePayload;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -85,7 +85,7 @@ public final class GroupDeleter {
                         var unused = decide(state, answers);
                         return null;
                     },
-                    ReplyCallbacks.onDone(reply, state -> {
+                    ReplyCallbackFactory.onDone(reply, state -> {
                         if (id == 0) {
                             awaitStops(editor.timing().tickNanos() / 50);
                             return;
@@ -99,7 +99,7 @@ public final class GroupDeleter {
             editor.change(
                     deadlineNanos,
                     this::decide,
-                    ReplyCallbacks.of(
+                    ReplyCallbackFactory.of(
                             state -> {
                                 warnOfDrops();
                                 awaitStops(editor.timing().tickNanos() / 50);
@@ -122,7 +122,7 @@ public final class GroupDeleter {
          */
         private void failInDoubt(Failure.Kind kind, String text) {
             List<String> losses = drain.report(true).lines();
-            reply.failed(ReplyCallbacks.failure(
+            reply.failed(ReplyCallbackFactory.failure(
                     kind,
                     losses.isEmpty()
                             ? text
@@ -134,7 +134,7 @@ public final class GroupDeleter {
         }
 
         @Nullable
-        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers) {
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostZonesAndCapacities answers) {
             if (GroupNames.isGroup(name) && !GroupNames.setOf(name).equals(name)) {
                 throw new IllegalArgumentException(
                         "name: \"" + name + "\" is a shard, and only its whole set can be deleted");

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.admin;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -63,7 +63,7 @@ record GroupLeaderTaskSender(
                     sendNext(waiting, deadlineNanos, end);
                 },
                 0);
-        Reply<T> reply = ReplyCallbacks.of(
+        Reply<T> reply = ReplyCallbackFactory.of(
                 answer -> onWorker.accept(() -> request.onAnswer.accept(answer)),
                 failure -> onWorker.accept(() -> request.onFailure.accept(failure)));
         long nowNanos = editor.timing().nanoTime();
@@ -86,7 +86,7 @@ record GroupLeaderTaskSender(
             editor.schedule(
                     () -> send(request, deadlineNanos, reply), editor.timing().tickNanos() / 10);
         } else {
-            reply.failed(ReplyCallbacks.failure(Failure.Kind.NO_LEADER, "the group has been deleted"));
+            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the group has been deleted"));
         }
     }
 

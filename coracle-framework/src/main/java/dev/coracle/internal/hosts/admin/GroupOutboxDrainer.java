@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.admin;
 import dev.coracle.DeletionReport;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.effects.leader.OutboxAdminTask;
@@ -92,7 +92,7 @@ final class GroupOutboxDrainer {
                 () -> poll(OutboxAdminTask.Action.CLOSE, nowNanos + waitNanos, pauseNanos, () -> {
                     if (areLeaving()) {
                         reply.failed(
-                                ReplyCallbacks.failure(
+                                ReplyCallbackFactory.failure(
                                         Failure.Kind.TIMED_OUT,
                                         "the group refuses commands, but is not deleted yet, since its events or messages are still leaving. Repeat the request"));
                     } else {

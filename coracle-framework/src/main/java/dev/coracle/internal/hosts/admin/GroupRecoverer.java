@@ -4,7 +4,7 @@ import dev.coracle.Caller;
 import dev.coracle.GroupRecovery;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
@@ -14,7 +14,7 @@ import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.replicas.ReplicaRecoveryInfo;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
 import dev.coracle.internal.local.GroupAddressBook;
@@ -72,7 +72,7 @@ public final class GroupRecoverer {
     public void recover(String group, boolean dryRun, long deadlineNanos, Reply<RecoverGroupResponse> caller) {
         Reply<RecoverGroupResponse> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
-        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
+        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbackFactory.onDone(reply, state -> {
             Request request = new Request(group, dryRun);
             GroupMetadata row = state.group(group);
             CompletableFuture<?>[] answers = (row == null ? List.<Long>of() : row.hosts())
@@ -83,7 +83,7 @@ public final class GroupRecoverer {
                     .thenRun(() -> editor.change(
                             deadlineNanos,
                             request::decide,
-                            ReplyCallbacks.onDone(reply, changed -> reply.done(Objects.requireNonNull(request.plan)))));
+                            ReplyCallbackFactory.onDone(reply, changed -> reply.done(Objects.requireNonNull(request.plan)))));
         }));
     }
 
@@ -121,7 +121,7 @@ public final class GroupRecoverer {
         }
 
         @Nullable
-        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers) {
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostZonesAndCapacities answers) {
             GroupMetadata row = state.require(group);
             if (plan != null && row.clusterId() == clusterId) {
                 return null;
@@ -158,7 +158,7 @@ public final class GroupRecoverer {
             return new GroupCatalogueCommand.Found(List.of(), List.of(founding(row, survivor)), 0);
         }
 
-        private long survivor(GroupMetadata row, List<Long> lost, HostPlacementInfoSet answers) {
+        private long survivor(GroupMetadata row, List<Long> lost, HostZonesAndCapacities answers) {
             if (answers.leaderOf(row) != 0) {
                 throw new IllegalArgumentException(
                         "\"" + group + "\" has a leader on " + MemberIds.nameOf(answers.leaderOf(row))

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.effects.GapReport;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
@@ -69,7 +69,7 @@ public final class MessageGapMonitor {
         long endNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
         editor.catchUp(
                 leaders.partOf(deadlineNanos, 2),
-                ReplyCallbacks.onDone(bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
+                ReplyCallbackFactory.onDone(bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
     }
 
     /**

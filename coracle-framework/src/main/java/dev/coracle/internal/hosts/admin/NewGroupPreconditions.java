@@ -5,7 +5,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 
 /**
@@ -29,7 +29,7 @@ final class NewGroupPreconditions {
      * records or that a host declares. The check of the declarations is needed because a host stops if an existing
      * group contradicts the host's own declaration.
      */
-    static void requireAgreement(GroupDeclaration wanted, GroupCatalogueState state, HostPlacementInfoSet answers) {
+    static void requireAgreement(GroupDeclaration wanted, GroupCatalogueState state, HostZonesAndCapacities answers) {
         String conflict = state.conflict(wanted);
         if (conflict != null) {
             throw new IllegalArgumentException("\"" + wanted.name()

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -41,22 +41,22 @@ public final class ReplicaRepair {
     public void repair(String group, long deadlineNanos, Reply<VoidResult> caller) {
         Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);
         long leftNanos = deadlineNanos - editor.timing().nanoTime();
-        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbacks.onDone(reply, state -> {
+        editor.catchUp(deadlineNanos - leftNanos / 2, ReplyCallbackFactory.onDone(reply, state -> {
             GroupMetadata row = state.group(group);
             ReplicaMetadata replica = row == null ? null : row.replicaOn(host);
             LeaderRequestRouter route = row == null ? null : replicas.routeTo(row);
             ReplicaLifecycleManager slot = replicas.slot(group);
             if (row == null || replica == null || route == null || slot == null) {
-                reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " has no replica of that group"));
+                reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " has no replica of that group"));
                 return;
             }
             String refusal = refusal(slot, row);
             if (refusal != null) {
-                reply.failed(ReplyCallbacks.refused(
+                reply.failed(ReplyCallbackFactory.refused(
                         "the replica of \"" + group + "\" on " + MemberIds.nameOf(host) + " " + refusal));
                 return;
             }
-            Reply<VoidResult> removal = ReplyCallbacks.of(
+            Reply<VoidResult> removal = ReplyCallbackFactory.of(
                     done -> awaitForgotten(group, replica, deadlineNanos, reply),
                     failure -> reply.failed(new Failure(
                             failure.kind(),

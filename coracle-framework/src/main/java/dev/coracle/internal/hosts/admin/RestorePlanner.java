@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.backup.RestoreStep;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand.Found;
@@ -11,7 +11,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupRestorePlan;
 import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.directory.ClusterIds;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
@@ -57,10 +57,10 @@ public final class RestorePlanner {
                     return new GroupCatalogueCommand.Reserve(
                             state.nextKey(), request.groups().size());
                 },
-                ReplyCallbacks.onDone(reply, state -> reply.done(Objects.requireNonNull(plan.get()))));
+                ReplyCallbackFactory.onDone(reply, state -> reply.done(Objects.requireNonNull(plan.get()))));
     }
 
-    private Found plan(RestoreStep.Request request, GroupCatalogueState state, HostPlacementInfoSet answers) {
+    private Found plan(RestoreStep.Request request, GroupCatalogueState state, HostZonesAndCapacities answers) {
         List<GroupDeclaration> declarations = request.declarations().stream()
                 .map(wanted -> new GroupDeclaration(
                         wanted.name(),
@@ -114,7 +114,7 @@ public final class RestorePlanner {
     }
 
     private static void requirePossible(
-            GroupDeclaration declared, Set<String> groups, GroupCatalogueState state, HostPlacementInfoSet answers) {
+            GroupDeclaration declared, Set<String> groups, GroupCatalogueState state, HostZonesAndCapacities answers) {
         NewGroupPreconditions.requireAgreement(declared, state, answers);
         if (!state.deletions().awaited(declared.name()).isEmpty()) {
             throw new IllegalArgumentException(NewGroupPreconditions.notFree(declared.name(), state));
@@ -132,7 +132,7 @@ public final class RestorePlanner {
      * Checks that a group's unreachable replicas are too few to form a majority. Unreachable replicas do not learn that
      * a restore has replaced the group. If they formed a majority, they could keep the old group running.
      */
-    private static void requireReachable(GroupMetadata row, HostPlacementInfoSet answers) {
+    private static void requireReachable(GroupMetadata row, HostZonesAndCapacities answers) {
         List<Long> silent =
                 row.hosts().stream().filter(answers.silent()::contains).toList();
         if (silent.size() > Math.max(0, row.staying().size() - 1) / 2) {
@@ -164,7 +164,7 @@ public final class RestorePlanner {
                             .toList();
                     return new Found(added, plan.foundings(), plan.applicationVersion());
                 },
-                ReplyCallbacks.withoutResult(reply));
+                ReplyCallbackFactory.withoutResult(reply));
     }
 
     private static boolean isDone(GroupRestorePlan founding, @Nullable GroupMetadata row) {

@@ -7,7 +7,7 @@ import dev.coracle.internal.backup.ChecksummedLogRangeFinder;
 import dev.coracle.internal.backup.RestoreStep;
 import dev.coracle.internal.backup.RestoredLogSummary;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
@@ -108,7 +108,7 @@ public final class RestoredLogReceiver {
                 if (step == RestoreStep.ABORT) {
                     keys.forEach(this::end);
                 } else if (!stages.keySet().containsAll(keys)) {
-                    reply.failed(ReplyCallbacks.refused(
+                    reply.failed(ReplyCallbackFactory.refused(
                             MemberIds.nameOf(host) + " has restarted or waited too long, and dropped its part"));
                     return;
                 }
@@ -130,7 +130,7 @@ public final class RestoredLogReceiver {
         try {
             Stage stage = piece.number == 0 && used.add(piece.key) ? open(piece.key) : stages.get(piece.key);
             if (stage == null || stage.pieces != piece.number) {
-                piece.reply.failed(ReplyCallbacks.refused(
+                piece.reply.failed(ReplyCallbackFactory.refused(
                         MemberIds.nameOf(host) + " has restarted, or has not got an earlier piece"));
             } else if (stage.log.hasSpace()
                     && stage.log.makeRoom(0, 2L * piece.data.length + HostWideReplicaStorage.SLACK_BYTES)) {
@@ -145,7 +145,7 @@ public final class RestoredLogReceiver {
             }
         } catch (IOException | StorageException | MalformedException | CodecException | RuntimeException e) {
             end(piece.key);
-            piece.reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " cannot store it: " + e.getMessage()));
+            piece.reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " cannot store it: " + e.getMessage()));
         }
     }
 
@@ -217,11 +217,11 @@ public final class RestoredLogReceiver {
     }
 
     private void await(String group, long clusterId, Reply<VoidResult> reply) {
-        editor.catchUp(editor.timing().requestDeadlineNanos(), ReplyCallbacks.onDone(reply, state -> {
+        editor.catchUp(editor.timing().requestDeadlineNanos(), ReplyCallbackFactory.onDone(reply, state -> {
             GroupMetadata row = state.group(group);
             ReplicaLifecycleManager slot = replicas.slot(group);
             if (row == null || slot == null || row.clusterId() != clusterId) {
-                reply.failed(ReplyCallbacks.refused("it has been deleted or replaced again"));
+                reply.failed(ReplyCallbackFactory.refused("it has been deleted or replaced again"));
                 return;
             }
             // Wait for the restored replica to start. If this host no longer has a replica, the group has already moved
@@ -229,7 +229,7 @@ public final class RestoredLogReceiver {
             var unused = slot.whenStarted()
                     .thenRun(() -> Optional.ofNullable(slot.status().whyStopped())
                             .ifPresentOrElse(
-                                    reason -> reply.failed(ReplyCallbacks.refused(reason)),
+                                    reason -> reply.failed(ReplyCallbackFactory.refused(reason)),
                                     () -> reply.done(VoidResult.DONE)));
         }));
     }

@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.members;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
@@ -28,7 +28,7 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     @Override
     public void reserveId(
             LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply) {
-        reply.failed(ReplyCallbacks.refused(NO_JOINERS));
+        reply.failed(ReplyCallbackFactory.refused(NO_JOINERS));
     }
 
     /**

@@ -4,12 +4,12 @@ import dev.coracle.World;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.DivergenceDetector;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.node.NodeConfig;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * It reacts to events and does not poll.
  */
 public final class HostedMembershipProtocol implements MembershipProtocol {
-    private final RaftNodeHolder node;
+    private final DeferredRaftNodeReference node;
     private final ReplicatedState<?, ?> replica;
     private final Supplier<@Nullable LeaderTaskContext> context;
     private final LeaderRequestRouter route;
@@ -41,14 +41,14 @@ public final class HostedMembershipProtocol implements MembershipProtocol {
 
     public HostedMembershipProtocol(
             GroupMetadata row,
-            RaftNodeHolder node,
+            DeferredRaftNodeReference node,
             ReplicatedState<?, ?> replica,
             Supplier<@Nullable LeaderTaskContext> context,
             LeaderRequestRouter route,
             LearnerPromoter promotion,
             ReplicaChangeReporter reports,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.row = row;
         this.node = node;
         this.replica = replica;

@@ -2,7 +2,7 @@ package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -11,7 +11,7 @@ import dev.coracle.internal.membership.RoleChangeTask;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
@@ -31,7 +31,7 @@ final class MembershipPlanExecutor {
     private final Supplier<GroupMetadata> row;
     private final ReplicaChangeReporter reports;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     /** Whether this replica was the group's leader when leadership was last reported. */
     private boolean leading;
@@ -55,7 +55,7 @@ final class MembershipPlanExecutor {
     private volatile @Nullable String failure;
 
     MembershipPlanExecutor(
-            Supplier<GroupMetadata> row, ReplicaChangeReporter reports, World.Worker worker, MemberTiming timing) {
+            Supplier<GroupMetadata> row, ReplicaChangeReporter reports, World.Worker worker, MemberClockAndTimeouts timing) {
         this.row = row;
         this.reports = reports;
         this.worker = worker;
@@ -93,7 +93,7 @@ final class MembershipPlanExecutor {
         }
         int turn = failures;
         long deadlineNanos = timing.requestDeadlineNanos();
-        Reply<VoidResult> reply = ReplyCallbacks.of(
+        Reply<VoidResult> reply = ReplyCallbackFactory.of(
                 done -> worker.execute(() -> resume(local)), reason -> worker.execute(() -> onFailure(local, reason)));
         local.withMembership(deadlineNanos, reply, members -> change(local, members, turn, deadlineNanos, reply));
     }
@@ -154,7 +154,7 @@ final class MembershipPlanExecutor {
                     if (error == null) {
                         next.run();
                     } else {
-                        reply.failed(ReplyCallbacks.refused("the new replica on " + MemberIds.nameOf(target.host())
+                        reply.failed(ReplyCallbackFactory.refused("the new replica on " + MemberIds.nameOf(target.host())
                                 + " does not keep up: " + RpcClientUtils.text(error)));
                     }
                 });

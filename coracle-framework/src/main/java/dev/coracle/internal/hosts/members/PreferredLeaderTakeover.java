@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTaskContext;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.NodeView;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -47,7 +47,7 @@ final class PreferredLeaderTakeover {
 
     private final LeaderRequestRouter route;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     private List<Long> order = List.of();
 
@@ -62,7 +62,7 @@ final class PreferredLeaderTakeover {
     /** Whether an attempt, or the delay before it, is in progress. */
     private boolean busy;
 
-    PreferredLeaderTakeover(LeaderRequestRouter route, World.Worker worker, MemberTiming timing) {
+    PreferredLeaderTakeover(LeaderRequestRouter route, World.Worker worker, MemberClockAndTimeouts timing) {
         this.route = route;
         this.worker = worker;
         this.timing = timing;
@@ -82,7 +82,7 @@ final class PreferredLeaderTakeover {
             return;
         }
         if (view.role() != RoleName.CANDIDATE && view.applied() >= Math.max(1, view.commit())) {
-            node.campaign(timing.nanoTime() + timing.tickNanos(), ReplyCallbacks.ignored());
+            node.campaign(timing.nanoTime() + timing.tickNanos(), ReplyCallbackFactory.ignored());
         }
         worker.schedule(
                 () -> campaign(node, endNanos, Math.min(2 * delayNanos, timing.tickNanos())), Math.max(1, delayNanos));
@@ -140,7 +140,7 @@ final class PreferredLeaderTakeover {
             end(local, settledOrder, 0);
             return;
         }
-        Reply<Boolean> reply = ReplyCallbacks.of(
+        Reply<Boolean> reply = ReplyCallbackFactory.of(
                 moved -> worker.execute(() -> end(local, settledOrder, moved ? MAX_DECLINES : 1)),
                 failure -> worker.execute(() -> end(local, settledOrder, 0)));
         long deadlineNanos = timing.nanoTime() + 2 * timing.electionNanos();

@@ -1,6 +1,6 @@
 package dev.coracle.internal.hosts.members;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.membership.TransferLeadershipTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -32,7 +32,7 @@ record PreferredLeaderTransfer(
         // The read then gets the short deadline of that proof.
         long readDeadlineNanos =
                 candidates.equals(List.of(local.node().id())) ? local.clock().nanoTime() + proofNanos() : deadlineNanos;
-        local.node().read(readDeadlineNanos, ReplyCallbacks.onDone(reply, index -> consider(0, index)));
+        local.node().read(readDeadlineNanos, ReplyCallbackFactory.onDone(reply, index -> consider(0, index)));
     }
 
     private long proofNanos() {
@@ -64,7 +64,7 @@ record PreferredLeaderTransfer(
                         } else if (deadlineNanos - local.clock().nanoTime() > 0) {
                             next.run();
                         } else {
-                            reply.failed(ReplyCallbacks.failure(Failure.Kind.TIMED_OUT, RpcClientUtils.text(error)));
+                            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, RpcClientUtils.text(error)));
                         }
                     });
         }
@@ -75,7 +75,7 @@ record PreferredLeaderTransfer(
      * machine is stalled.
      */
     private void transfer(long id, Runnable onDeclined) {
-        Reply<VoidResult> outcome = ReplyCallbacks.of(done -> reply.done(true), failure -> {
+        Reply<VoidResult> outcome = ReplyCallbackFactory.of(done -> reply.done(true), failure -> {
             if (failure.kind() == Failure.Kind.REFUSED_TRANSFER) {
                 onDeclined.run();
             } else {

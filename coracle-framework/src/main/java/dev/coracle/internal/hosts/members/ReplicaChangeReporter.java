@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.members;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
@@ -10,7 +10,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.ProposeTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.node.Reply;
 import java.util.LinkedHashSet;
@@ -27,7 +27,7 @@ import java.util.function.Function;
 public final class ReplicaChangeReporter {
     private final LeaderRequestRouter root;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     // The reports that are not yet committed to the catalogue. "keys" identifies the removed replicas of groups that
     // run on every voting host. "reports" has the removals and moves of all other groups. Used only on the worker
@@ -38,7 +38,7 @@ public final class ReplicaChangeReporter {
 
     private boolean sending;
 
-    public ReplicaChangeReporter(LeaderRequestRouter root, World.Worker worker, MemberTiming timing) {
+    public ReplicaChangeReporter(LeaderRequestRouter root, World.Worker worker, MemberClockAndTimeouts timing) {
         this.root = root;
         this.worker = worker;
         this.timing = timing;
@@ -97,7 +97,7 @@ public final class ReplicaChangeReporter {
     private <T> void send(Set<T> pending, Function<List<T>, GroupCatalogueCommand> command) {
         List<T> sent = List.copyOf(pending);
         byte[] data = CoracleLogFormat.INSTANCE.wrap(GroupCatalogueCommand.CODEC.encode(command.apply(sent)));
-        Reply<String> reply = ReplyCallbacks.of(
+        Reply<String> reply = ReplyCallbackFactory.of(
                 result -> worker.execute(() -> {
                     sent.forEach(pending::remove);
                     sendNext();

@@ -17,7 +17,7 @@ final class FailedReplicaMoveIndex {
     private final Map<Long, List<FailedReplicaMove>> byGroup;
     private final Map<Long, List<FailedReplicaMove>> recentByHost;
 
-    FailedReplicaMoveIndex(HostPlacementInfoSet survey) {
+    FailedReplicaMoveIndex(HostZonesAndCapacities survey) {
         List<FailedReplicaMove> all = survey.failures();
         byGroup = all.stream().collect(Collectors.groupingBy(FailedReplicaMove::group));
         recentByHost =

@@ -20,13 +20,13 @@ public final class HostFreeCapacityCalculator {
 
     public static final int MAX_HEAP_PERCENT = 80;
 
-    private final HostPlacementInfoSet survey;
+    private final HostZonesAndCapacities survey;
     private final Map<Long, Long> usedHeapBytes = new HashMap<>();
     private final Map<Long, Long> reservedHeapBytes = new HashMap<>();
     private final Map<Long, Long> reservedDiskBytes = new HashMap<>();
     private final Map<Long, GroupSize> sizes = new HashMap<>();
 
-    HostFreeCapacityCalculator(GroupCatalogueState state, HostPlacementInfoSet survey) {
+    HostFreeCapacityCalculator(GroupCatalogueState state, HostZonesAndCapacities survey) {
         this.survey = survey;
         for (GroupMetadata row : state.groups().values()) {
             for (long host : row.hosts()) {

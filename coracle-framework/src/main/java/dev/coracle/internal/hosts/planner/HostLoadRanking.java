@@ -10,14 +10,14 @@ import java.util.Map;
 /** Counts the replicas and leaders that each host will have, and ranks hosts by load and zone. */
 final class HostLoadRanking {
 
-    private final HostPlacementInfoSet survey;
+    private final HostZonesAndCapacities survey;
     private final String leaderZone;
     private final Map<ReplicaCountsByHost.Share, Integer> ofTypes;
     private final Map<Long, Integer> totals = new HashMap<>();
     private final Map<Long, Integer> leaders;
     private final Map<Long, Integer> leaving;
 
-    HostLoadRanking(GroupCatalogueState state, HostPlacementInfoSet survey) {
+    HostLoadRanking(GroupCatalogueState state, HostZonesAndCapacities survey) {
         this.survey = survey;
         leaderZone = survey.agreedLeaderZone(state.hosts()).orElse("");
         ReplicaCountsByHost census = state.groups().census();

@@ -4,7 +4,7 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupHostLayout;
+import dev.coracle.internal.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -45,7 +45,7 @@ public final class PlacementPlanner {
     private static final int MOVES_PER_HOST = 2;
 
     private final GroupCatalogueState state;
-    private final HostPlacementInfoSet survey;
+    private final HostZonesAndCapacities survey;
     private final FailedReplicaMoveIndex failures;
     private final HostLoadRanking loads;
     private final List<Rearrange.Step> steps = new ArrayList<>();
@@ -65,7 +65,7 @@ public final class PlacementPlanner {
      */
     private final Map<String, List<GroupMetadata>> movable = new TreeMap<>();
 
-    public PlacementPlanner(GroupCatalogueState state, HostPlacementInfoSet survey) {
+    public PlacementPlanner(GroupCatalogueState state, HostZonesAndCapacities survey) {
         this.state = state;
         this.survey = survey;
         failures = new FailedReplicaMoveIndex(survey);
@@ -146,7 +146,7 @@ public final class PlacementPlanner {
      *
      * @throws IllegalArgumentException if no host can take a replica, or the hosts become full
      */
-    public Map<String, GroupHostLayout> place(GroupDeclaration declared, int replicas) {
+    public Map<String, DesiredGroupHosts> place(GroupDeclaration declared, int replicas) {
         return place(
                 declared.groupNames(),
                 declared.traits().type(),
@@ -162,7 +162,7 @@ public final class PlacementPlanner {
      *     leader from the result
      * @throws IllegalArgumentException if too few hosts can take the group
      */
-    public GroupHostLayout placeNow(String group, String type, int replicas) {
+    public DesiredGroupHosts placeNow(String group, String type, int replicas) {
         int wanted = replicas == 0
                 ? state.hosts().size()
                 : Math.min(replicas, state.hosts().size());
@@ -181,8 +181,8 @@ public final class PlacementPlanner {
         return new IllegalArgumentException("too few hosts can take \"" + group + "\": " + refusals(type, List.of()));
     }
 
-    private Map<String, GroupHostLayout> place(List<String> groups, String type, int replicas, int needed) {
-        Map<String, GroupHostLayout> layouts = new LinkedHashMap<>();
+    private Map<String, DesiredGroupHosts> place(List<String> groups, String type, int replicas, int needed) {
+        Map<String, DesiredGroupHosts> layouts = new LinkedHashMap<>();
         for (String name : groups) {
             List<Long> hosts = new ArrayList<>();
             for (int i = 0; i < replicas; i++) {
@@ -202,7 +202,7 @@ public final class PlacementPlanner {
                     .forEach(hosts::add);
             loads.add(type, hosts, leader, 1);
             int minVoters = Math.min(replicas, state.hosts().size());
-            layouts.put(name, new GroupHostLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, 0)));
+            layouts.put(name, new DesiredGroupHosts(hosts, new ReplicaAssignment(replicas, minVoters, leader, 0)));
         }
         return layouts;
     }
@@ -657,7 +657,7 @@ public final class PlacementPlanner {
                         && (target == 0 || survey.answers(host)))
                 .count();
         int minVoters = (int) Math.min(replicas, state.hosts().size() + waiting);
-        GroupHostLayout next = new GroupHostLayout(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
+        DesiredGroupHosts next = new DesiredGroupHosts(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
         if (next.hosts().equals(row.hosts(false)) && next.assignment().equals(row.assignment())) {
             return false;
         }

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * Builds the report that shows operators which hosts run each group. It combines the catalogue, the information that
  * the hosts have reported, and the planned replica moves.
  */
-public record PlacementStatusBuilder(GroupCatalogueState state, HostPlacementInfoSet survey, PlacementPlan plan) {
+public record PlacementStatusBuilder(GroupCatalogueState state, HostZonesAndCapacities survey, PlacementPlan plan) {
     /**
      * Returns the placement status.
      *

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Finds the zones whose loss would stop groups or the cluster, and zone settings that look like mistakes. */
-record ZoneFailureRiskAnalyzer(GroupCatalogueState state, HostPlacementInfoSet survey) {
+record ZoneFailureRiskAnalyzer(GroupCatalogueState state, HostZonesAndCapacities survey) {
     /** The smallest group that can survive the loss of a host. Smaller groups are not reported. */
     private static final int MIN_VOTERS = 3;
 

@@ -6,7 +6,7 @@ import dev.coracle.MemberActivity;
 import dev.coracle.RaftStatus;
 import dev.coracle.Usage;
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -14,7 +14,7 @@ import dev.coracle.internal.hosts.root.ReplacementHostReadinessGate;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.hosts.root.ReplicaReportCollector;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.status.MemberStatusProvider;
 import dev.coracle.internal.status.ReplicaReport;
@@ -56,7 +56,7 @@ public final class HostHealth implements HostedGroupsStatus {
     private final ReplicaSet replicas;
     private final ReplicaStatusCollector reports;
     private final ReplicaReportCollector survey;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final HostStartupReadiness readiness;
     private volatile ReplicaStatusSummary latest;
     private volatile long startNanos;
@@ -80,7 +80,7 @@ public final class HostHealth implements HostedGroupsStatus {
             ReplicaSet replicas,
             ReplicaStatusCollector reports,
             ReplicaReportCollector survey,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             long patienceNanos) {
         this.host = host;
         this.catalogue = catalogue;
@@ -110,7 +110,7 @@ public final class HostHealth implements HostedGroupsStatus {
         }
         Runnable again = () -> worker.schedule(() -> askUntilReady(root, worker), timing.electionNanos());
         Runnable ask = () -> root.status(
-                timing.requestDeadlineNanos(), ReplyCallbacks.of(status -> again.run(), failure -> again.run()));
+                timing.requestDeadlineNanos(), ReplyCallbackFactory.of(status -> again.run(), failure -> again.run()));
         if (readiness.needsSurvey()) {
             List<Long> others = catalogue.get().groups().values().stream()
                     .flatMap(this::otherHostsOf)

@@ -2,14 +2,14 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.DiskStateMachine;
 import dev.coracle.StateMachine;
-import dev.coracle.internal.backup.RestoredGroupBootstrap;
+import dev.coracle.internal.backup.RestoredGroupLogWriter;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.catalogue.RestoreSourceReplica;
 import dev.coracle.internal.checkpoint.CheckpointDirectories;
 import dev.coracle.internal.checkpoint.CheckpointSnapshotStore;
-import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.directory.GroupTypeSchemaFiles;
 import dev.coracle.internal.directory.VerifiedLogRangeFile;
@@ -89,7 +89,7 @@ public final class HostWideReplicaStorage {
             @Nullable RestoreSourceReplica seed,
             StateMachine<?, ?> applied,
             StateMachine<?, ?> machine,
-            DiskStateMachineManager.MemberServices member)
+            DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
         long key = replica.key();
         MemberLogAndSnapshotStores.LogOpener log = () -> {
@@ -118,7 +118,7 @@ public final class HostWideReplicaStorage {
                 return;
             }
             agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
-            List<Entry> entries = RestoredGroupBootstrap.ofRecovery(replica.memberId(), seed.term(), log);
+            List<Entry> entries = RestoredGroupLogWriter.ofRecovery(replica.memberId(), seed.term(), log);
             if (!log.makeRoom(0, entries.stream().mapToLong(Entry::encodedSize).sum() + SLACK_BYTES)) {
                 throw new StorageException("the log has no room for the recovery at present") {
                     private static final long serialVersionUID = 1L;

@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.version.MemberVersionProvider;
-import dev.coracle.internal.version.RequireVersionTask;
+import dev.coracle.internal.version.RaiseMinimumVersionTask;
 import dev.coracle.node.Reply;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -20,7 +20,7 @@ import java.util.function.Consumer;
  */
 record HostedGroupVersionRequirements(
         CompatibilityVersion own, MemberVersionProvider hosts, CommandVersionGate rootGate)
-        implements MemberVersionProvider, RequireVersionTask.Leader {
+        implements MemberVersionProvider, RaiseMinimumVersionTask.Leader {
     @Override
     public CompatibilityVersion required() {
         return hosts.required().max(CompatibilityVersion.ofHosts(own.onDisk()));
@@ -62,7 +62,7 @@ record HostedGroupVersionRequirements(
     public void require(
             CompatibilityVersion needed, LeaderTaskContext local, long deadlineNanos, Reply<VoidResult> reply) {
         if (needed.hasCheckpointsUnlike(own)) {
-            reply.failed(ReplyCallbacks.refused(
+            reply.failed(ReplyCallbackFactory.refused(
                     "the command needs " + needed + ", and the group has " + own.shortOf(needed)));
         } else {
             CompatibilityVersion ofHosts = new CompatibilityVersion(needed.level(), false, needed.application());

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.replicas;
 
-import dev.coracle.internal.application.ApplicationCodeGuard;
-import dev.coracle.internal.base.ReplyCallbacks;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupCallDispatcher;
-import dev.coracle.internal.request.CodecTaskQueue;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.member.GroupRpcDispatcher;
+import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
@@ -21,9 +21,9 @@ public final class ReplicaCallHandler implements CallHandler {
     public static final String MEMBERS_FOLLOW_HOSTS =
             "the members of a hosted group follow its hosts: let a host join, leave or be removed instead";
 
-    private final GroupCallDispatcher group;
-    private final RaftNodeHolder node;
-    private final CodecTaskQueue queue;
+    private final GroupRpcDispatcher group;
+    private final DeferredRaftNodeReference node;
+    private final SerializationWorkQueue queue;
     private final BooleanSupplier inTransit;
 
     /**
@@ -33,7 +33,7 @@ public final class ReplicaCallHandler implements CallHandler {
      *     a forwarded request unknown
      */
     ReplicaCallHandler(
-            GroupCallDispatcher group, RaftNodeHolder node, CodecTaskQueue queue, BooleanSupplier inTransit) {
+            GroupRpcDispatcher group, DeferredRaftNodeReference node, SerializationWorkQueue queue, BooleanSupplier inTransit) {
         this.group = group;
         this.node = node;
         this.inTransit = inTransit;
@@ -59,13 +59,13 @@ public final class ReplicaCallHandler implements CallHandler {
         } else if (call.isCommand()) {
             queue.add(new Command(from, kind, request, responder));
         } else if (from == RawNode.NONE && call.changesMembers()) {
-            responder.answer(LeaderTaskCodec.failure(ReplyCallbacks.refused(MEMBERS_FOLLOW_HOSTS)));
+            responder.answer(LeaderTaskCodec.failure(ReplyCallbackFactory.refused(MEMBERS_FOLLOW_HOSTS)));
         } else {
             group.handle(from, kind, request, responder);
         }
     }
 
-    private final class Command implements CodecTaskQueue.Task {
+    private final class Command implements SerializationWorkQueue.Task {
         private final long from;
         private final int kind;
         private final byte[] request;
@@ -83,14 +83,14 @@ public final class ReplicaCallHandler implements CallHandler {
             try {
                 group.handle(from, kind, request, responder);
             } catch (RuntimeException | Error e) {
-                responder.unknown("the request failed: " + ApplicationCodeGuard.describe(e));
+                responder.unknown("the request failed: " + ApplicationCodeInvoker.describe(e));
             }
         }
 
         @Override
         public void abandon() {
             responder.answer(
-                    LeaderTaskCodec.failure(ReplyCallbacks.failure(Failure.Kind.OVERLOADED, CodecTaskQueue.BLOCKED)));
+                    LeaderTaskCodec.failure(ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, SerializationWorkQueue.BLOCKED)));
         }
     }
 }

@@ -15,15 +15,15 @@ import dev.coracle.internal.effects.leader.MessageRecipientLookup;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
-import dev.coracle.internal.local.LateBoundNetwork;
+import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.CodecTaskQueue;
+import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -33,7 +33,7 @@ import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
-import dev.coracle.internal.route.RequestSenderContext;
+import dev.coracle.internal.route.RequestClockAndTimeouts;
 import dev.coracle.internal.settings.CompatibilityVersion;
 import dev.coracle.internal.settings.GroupTypeSettings;
 import dev.coracle.internal.settings.HostResourceBudgets;
@@ -63,12 +63,12 @@ public final class ReplicaFactory {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
     private final MemberConfiguration<?, ?, ?> host;
-    private final GroupContext root;
+    private final GroupProcessServiceProvider root;
     private final CommandVersionGate rootGate;
     private final MemberLifecycle rootLifecycle;
     private final RetryAndDeadlineScheduler timer;
     private final Clock clock;
-    private final LateBoundNetwork network;
+    private final DeferredNetworkReference network;
     private final ReplicaPlacementCoordinator placement;
     private final HostWideReplicaStorage files;
     private final HeapGauge heap;
@@ -99,7 +99,7 @@ public final class ReplicaFactory {
             MemberConfiguration<?, ?, ?> host,
             GroupMemberAssembler<?, ?, ?> rootGroup,
             MemberThreadsAndListeners rootResources,
-            LateBoundNetwork network,
+            DeferredNetworkReference network,
             ReplicaPlacementCoordinator placement,
             HostWideReplicaStorage files,
             HeapGauge heap,
@@ -125,7 +125,7 @@ public final class ReplicaFactory {
         World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
         peers = new MonitoredPeerRegistry(
-                RequestSenderContext.of(
+                RequestClockAndTimeouts.of(
                         rootGroup.node(), timer, rootResources.timing, host.repeatLostQueries, shared.codecs()),
                 network);
         guard.protect(rootGroup.callbacks());
@@ -145,13 +145,13 @@ public final class ReplicaFactory {
         if (type != null && type.isService()) {
             World.Threads own = pools.forGroup(group, reserved).reserved();
             return new GroupThreads(
-                    own, guard.protect(new CallbackDispatcher(own, null)), new CodecTaskQueue(own.codecs(), timer));
+                    own, guard.protect(new CallbackDispatcher(own, null)), new SerializationWorkQueue(own.codecs(), timer));
         }
         World.Threads threads = pools.forGroup(group, reserved);
         return new GroupThreads(
                 threads,
                 reserved ? newCallbacks(threads) : sharedCallbacks,
-                new CodecTaskQueue(threads.codecs(), timer));
+                new SerializationWorkQueue(threads.codecs(), timer));
     }
 
     /**
@@ -200,7 +200,7 @@ public final class ReplicaFactory {
         var unusedStop = lifecycle.stopped().thenAccept(this::stopHostIfOutdated);
         try {
             AtomicReference<@Nullable MembershipProtocol> assembled = new AtomicReference<>();
-            ReplicaContext context = newContext(
+            HostToReplicaServiceProvider context = newContext(
                     row,
                     placed,
                     settings,
@@ -209,7 +209,7 @@ public final class ReplicaFactory {
                     recipients,
                     () -> Objects.requireNonNull(assembled.get()));
             GroupMemberAssembler<C, R, S> engine = new GroupMemberAssembler<>(
-                    settings, resources, new RaftNodeHolder(placed.memberId(), lifecycle), context);
+                    settings, resources, new DeferredRaftNodeReference(placed.memberId(), lifecycle), context);
             HostedMembershipProtocol protocol = placement.protocol(row, engine, resources);
             assembled.set(protocol);
             guard.watch(engine.replica().tracker());
@@ -225,7 +225,7 @@ public final class ReplicaFactory {
             if (settings.service == null) {
                 ByteBudget.Share share = budgets.openSessions();
                 var unused = lifecycle.stopped().thenRun(share::close);
-                engine.replica().onSessions(new SessionTrimmer(engine.node(), share, resources.timing)::onChange);
+                engine.replica().onSessions(new ClientSessionEvictor(engine.node(), share, resources.timing)::onChange);
             }
             RaftNodeStarter nodeStart = engine.prepare();
             engine.replica()
@@ -265,17 +265,17 @@ public final class ReplicaFactory {
         }
     }
 
-    private ReplicaContext newContext(
+    private HostToReplicaServiceProvider newContext(
             GroupMetadata row,
             ReplicaMetadata placed,
             MemberConfiguration<?, ?, ?> settings,
             ReplicaStorage storage,
-            CodecTaskQueue queue,
+            SerializationWorkQueue queue,
             MessageRecipientLookup recipients,
             Supplier<MembershipProtocol> protocol) {
         GroupMemberIdentity hosts = root.identity();
-        LateBoundNetwork view = new LateBoundNetwork();
-        return new ReplicaContext(
+        DeferredNetworkReference view = new DeferredNetworkReference();
+        return new HostToReplicaServiceProvider(
                 root,
                 new GroupMemberIdentity(
                         Dialect.NATIVE,
@@ -285,7 +285,7 @@ public final class ReplicaFactory {
                                 settings.kind, row.traits().kind()),
                         placed.memberId(),
                         hosts.incarnation()),
-                new GroupContext.DialectRules(
+                new GroupProcessServiceProvider.DialectRules(
                         CoracleLogFormat.INSTANCE, placement.rules(row), NonCoracleLeaderRequestForwarder.NONE),
                 protocol,
                 newRandom(),
@@ -298,11 +298,11 @@ public final class ReplicaFactory {
     }
 
     /** Creates a route from this host to a group's leader. */
-    LeaderRequestRouter newRoute(ReplicaLifecycleManager slot, RaftNodeHolder rootNode) {
+    LeaderRequestRouter newRoute(ReplicaLifecycleManager slot, DeferredRaftNodeReference rootNode) {
         RequestRetryQueue parked = new RequestRetryQueue();
         return new RemoteRequestRouter(
                 peers.sender,
-                new LocalFirstLeaderLocator(slot, rootNode.id(), root.contacts(), peers, parked),
+                new LocalReplicaPreferringLeaderLocator(slot, rootNode.id(), root.contacts(), peers, parked),
                 parked,
                 ResultDecoder.in(slot.threads().queue(), clock),
                 RemoteRequestRouter.Limit.NONE);
@@ -310,11 +310,11 @@ public final class ReplicaFactory {
 
     /** Creates the components of this host's client for a group. */
     GroupClientDependencies newClient(
-            ReplicaLifecycleManager slot, MemberConfiguration<?, ?, ?> type, RaftNodeHolder rootNode) {
+            ReplicaLifecycleManager slot, MemberConfiguration<?, ?, ?> type, DeferredRaftNodeReference rootNode) {
         LeaderRequestRouter route = newRoute(slot, rootNode);
         return new GroupClientDependencies(
                 new PendingRequestTracker(
-                        new HostToGroupRequestContext(route, slot, rootNode),
+                        new HostRequestRouteProvider(route, slot, rootNode),
                         Math.max(type.maxPendingBytes, host.maxPendingBytes),
                         host.budgets.openPending(type.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                         host.requestTimeout,

@@ -2,9 +2,9 @@ package dev.coracle.internal.hosts.replicas;
 
 import dev.coracle.StopReason;
 import dev.coracle.World;
-import dev.coracle.internal.application.ApplicationCodeGuard;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ImmutableGroupProperties;
@@ -43,7 +43,7 @@ public final class ReplicaLifecycleManager {
     private final MessageRecipientLookup recipients;
     private final GroupThreads threads;
     private final World.Worker worker;
-    private final GroupClientHolder clients = new GroupClientHolder();
+    private final GroupClientCache clients = new GroupClientCache();
 
     /** The settings for starting the replica, or null if this host does not have the group's type. */
     private final @Nullable ReplicaStartSettings plan;
@@ -97,7 +97,7 @@ public final class ReplicaLifecycleManager {
         this.recipients = recipients;
         threads = factory.threadsOf(name, plan == null ? null : plan.type());
         worker = threads.threads()
-                .worker("coracle-start-" + name, thrown -> refuse(ApplicationCodeGuard.describe(thrown), thrown));
+                .worker("coracle-start-" + name, thrown -> refuse(ApplicationCodeInvoker.describe(thrown), thrown));
     }
 
     /**
@@ -216,8 +216,8 @@ public final class ReplicaLifecycleManager {
         }
         MemberConfiguration<?, ?, ?> settings;
         try {
-            settings = ApplicationCodeGuard.call(Supplier::get, plan.replicas());
-        } catch (ApplicationCodeGuard.FailedException e) {
+            settings = ApplicationCodeInvoker.call(Supplier::get, plan.replicas());
+        } catch (ApplicationCodeInvoker.FailedException e) {
             refuse("its state machine or a listener cannot be created: " + e.getMessage(), e.thrown());
             return;
         }
@@ -495,7 +495,7 @@ public final class ReplicaLifecycleManager {
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         node.status(
                 deadlineNanos,
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         status -> answer.complete(status.raft().unstableSize() > 0),
                         failure -> answer.complete(false)));
         return answer;
@@ -534,7 +534,7 @@ public final class ReplicaLifecycleManager {
         return new ReplicaLifecycleReport(name, host, row, deleted, state);
     }
 
-    public GroupClientHolder clients() {
+    public GroupClientCache clients() {
         return clients;
     }
 

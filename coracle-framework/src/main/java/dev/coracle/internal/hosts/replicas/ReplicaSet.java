@@ -12,7 +12,7 @@ import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.catalogue.PendingGroupDeletion;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.settings.CompatibilityVersion;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaSet {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    private final RaftNodeHolder root;
+    private final DeferredRaftNodeReference root;
     private final ReplicaFactory factory;
     private final HostWideReplicaStorage files;
     private final HostedMessageRecipientLookup recipients;
@@ -76,7 +76,7 @@ public final class ReplicaSet {
 
     /** Creates the set, with a {@link ReplicaLifecycleManager} for each group that the application has declared. */
     public ReplicaSet(
-            RaftNodeHolder root,
+            DeferredRaftNodeReference root,
             ReplicaFactory factory,
             HostWideReplicaStorage files,
             GroupTypeRegistry types,

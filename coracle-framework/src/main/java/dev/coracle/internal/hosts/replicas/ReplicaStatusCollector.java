@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.GroupStatus;
 import dev.coracle.RaftStatus;
 import dev.coracle.effects.EffectsStatus;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.member.GroupMemberAssembler;
@@ -70,7 +70,7 @@ public final class ReplicaStatusCollector {
         engine.status()
                 .status(
                         deadlineNanos,
-                        ReplyCallbacks.of(
+                        ReplyCallbackFactory.of(
                                 status -> sample.complete(answered(slot, engine, status)),
                                 failure -> sample.complete(
                                         unanswered(slot, ReplicaMetadata.namingHosts(failure.text())))));

@@ -4,7 +4,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
-import dev.coracle.internal.checkpoint.DiskStateMachineManager;
+import dev.coracle.internal.checkpoint.DiskStateMachineLifecycle;
 import dev.coracle.internal.effects.state.ChecksumVerificationProgressFile;
 import dev.coracle.internal.local.GroupStorage;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
@@ -33,7 +33,7 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     @Override
-    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineManager.MemberServices member)
+    public MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
             throws StorageException {
         return host.open(replica, row.seedOf(replica), applied, machine, member);
     }

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.replicas;
 import dev.coracle.RaftException;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.node.Failure;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +47,6 @@ public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S 
                 .exception(
                         root.node().hasStopped()
                                 ? root.node().notRunning()
-                                : ReplyCallbacks.failure(Failure.Kind.NO_LEADER, whyNotRunning.get()));
+                                : ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, whyNotRunning.get()));
     }
 }

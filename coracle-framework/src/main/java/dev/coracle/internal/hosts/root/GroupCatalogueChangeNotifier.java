@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.node.Clock;
@@ -35,7 +35,7 @@ final class GroupCatalogueChangeNotifier {
         root.readAt(
                 root.view().commit(),
                 clock.nanoTime() + Long.MAX_VALUE / 2,
-                ReplyCallbacks.onDone(ReplyCallbacks.ignored(), index -> {
+                ReplyCallbackFactory.onDone(ReplyCallbackFactory.ignored(), index -> {
                     catalogue.addListener(this::changed);
                     changed();
                 }));

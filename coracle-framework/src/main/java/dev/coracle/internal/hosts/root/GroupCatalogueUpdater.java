@@ -3,15 +3,15 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.World;
 import dev.coracle.internal.backup.GroupCatalogueChangeDelayer;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
-import dev.coracle.internal.local.RaftNodeHolder;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.node.Failure;
 import dev.coracle.node.RaftNode;
 import dev.coracle.node.Reply;
@@ -31,26 +31,26 @@ public final class GroupCatalogueUpdater {
          * @throws IllegalArgumentException to refuse the requested change
          */
         @Nullable
-        GroupCatalogueCommand decide(GroupCatalogueState state, HostPlacementInfoSet answers);
+        GroupCatalogueCommand decide(GroupCatalogueState state, HostZonesAndCapacities answers);
     }
 
     private final Supplier<GroupCatalogueState> catalogue;
-    private final RaftNodeHolder root;
+    private final DeferredRaftNodeReference root;
     private final CommandSender<GroupCatalogueCommand, String> commands;
     private final HostPlacementInfoCollector survey;
     private final World.Worker worker;
     private final RetryAndDeadlineScheduler timer;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final GroupCatalogueChangeDelayer hold;
 
     GroupCatalogueUpdater(
             Supplier<GroupCatalogueState> catalogue,
-            RaftNodeHolder root,
+            DeferredRaftNodeReference root,
             CommandSender<GroupCatalogueCommand, String> commands,
             HostPlacementInfoCollector survey,
             World.Worker worker,
             RetryAndDeadlineScheduler timer,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.catalogue = catalogue;
         this.root = root;
         this.commands = commands;
@@ -69,7 +69,7 @@ public final class GroupCatalogueUpdater {
         return catalogue.get();
     }
 
-    public MemberTiming timing() {
+    public MemberClockAndTimeouts timing() {
         return timing;
     }
 
@@ -88,14 +88,14 @@ public final class GroupCatalogueUpdater {
     public <T> Reply<T> bounded(long deadlineNanos, Reply<T> reply) {
         CompletableFuture<Runnable> outcome = new CompletableFuture<>();
         var unused = outcome.thenAccept(Runnable::run);
-        Reply<T> once = ReplyCallbacks.of(
+        Reply<T> once = ReplyCallbackFactory.of(
                 result -> outcome.complete(() -> reply.done(result)),
                 failure -> outcome.complete(() -> reply.failed(failure)));
         if (root.hasStopped()) {
             once.failed(root.notRunning());
         }
         timer.schedule(
-                () -> once.failed(ReplyCallbacks.failure(
+                () -> once.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.TIMED_OUT,
                         (root.hasStopped() ? "the host has stopped" : "the hosts have not finished in time")
                                 + "; repeat the request")),
@@ -116,11 +116,11 @@ public final class GroupCatalogueUpdater {
             // until then.
             retry(deadlineNanos, reply, root.notRunning());
         } else {
-            Failure alone = ReplyCallbacks.failure(
+            Failure alone = ReplyCallbackFactory.failure(
                     Failure.Kind.NO_LEADER, MemberIds.nameOf(root.id()) + " reaches no majority of the hosts");
             node.read(
                     deadlineNanos,
-                    ReplyCallbacks.of(
+                    ReplyCallbackFactory.of(
                             index -> worker.execute(() -> reply.done(state())),
                             failure -> worker.execute(() -> retry(deadlineNanos, reply, alone))));
         }
@@ -138,12 +138,12 @@ public final class GroupCatalogueUpdater {
      * Collects the placement information of all hosts, and passes it to {@code next}. If {@code next} throws,
      * {@code reply} fails with a refusal.
      */
-    void survey(Reply<?> reply, Consumer<HostPlacementInfoSet> next) {
+    void survey(Reply<?> reply, Consumer<HostZonesAndCapacities> next) {
         survey.ask(answers -> {
             try {
                 next.accept(answers);
             } catch (RuntimeException impossible) {
-                reply.failed(ReplyCallbacks.refused(String.valueOf(impossible.getMessage())));
+                reply.failed(ReplyCallbackFactory.refused(String.valueOf(impossible.getMessage())));
             }
         });
     }
@@ -163,13 +163,13 @@ public final class GroupCatalogueUpdater {
     private void changeNow(long deadlineNanos, Decision decision, Reply<GroupCatalogueState> reply) {
         long leftNanos = deadlineNanos - timing.nanoTime();
         if (leftNanos <= 0) {
-            reply.failed(ReplyCallbacks.failure(
+            reply.failed(ReplyCallbackFactory.failure(
                     Failure.Kind.TIMED_OUT, "the hosts have not agreed in time; repeat the request"));
             return;
         }
         catchUp(
                 deadlineNanos - leftNanos / 4,
-                ReplyCallbacks.onDone(
+                ReplyCallbackFactory.onDone(
                         reply,
                         current -> survey(reply, answers -> {
                             GroupCatalogueState state = state();
@@ -191,13 +191,13 @@ public final class GroupCatalogueUpdater {
             long deadlineNanos,
             Reply<GroupCatalogueState> reply,
             Consumer<Reply<GroupCatalogueState>> again) {
-        Reply<GroupCatalogueState> inDoubt = ReplyCallbacks.of(
+        Reply<GroupCatalogueState> inDoubt = ReplyCallbackFactory.of(
                 reply::done,
-                failure -> reply.failed(ReplyCallbacks.failure(
+                failure -> reply.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.UNKNOWN, failure.text() + ". An earlier try may have succeeded")));
         commands.proposeOwn(
                 command,
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         result -> {
                             if (result.equals(GroupCatalogue.ACCEPTED)) {
                                 catchUp(deadlineNanos, inDoubt);

@@ -2,14 +2,14 @@ package dev.coracle.internal.hosts.root;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -32,7 +32,7 @@ final class GroupDeclarationProposer {
     private final CommandSender<GroupCatalogueCommand, String> commands;
     private final GroupCreationPlanner drafter;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
 
     /**
@@ -60,7 +60,7 @@ final class GroupDeclarationProposer {
             CommandSender<GroupCatalogueCommand, String> commands,
             GroupCreationPlanner drafter,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.command = command;
         this.commands = commands;
         this.drafter = drafter;
@@ -135,7 +135,7 @@ final class GroupDeclarationProposer {
         if (possible != null) {
             commands.proposeOwn(
                     possible,
-                    ReplyCallbacks.of(
+                    ReplyCallbackFactory.of(
                             result -> worker.execute(() -> onResult(result)),
                             failure -> worker.execute(() -> retry(failure.text()))));
         } else if (draft.lacking().isEmpty() && !draft.needsHosts()) {

@@ -7,11 +7,11 @@ import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ public final class HostPlacementInfoCollector {
     private final GroupAddressBook contacts;
     private final Caller caller;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final Duration timeout;
 
     /** The time of the last failed call, for each host that has not responded since. */
@@ -77,7 +77,7 @@ public final class HostPlacementInfoCollector {
             GroupAddressBook contacts,
             Caller caller,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.ownId = ownId;
         this.own = own;
         this.refineSizes = refineSizes;
@@ -114,7 +114,7 @@ public final class HostPlacementInfoCollector {
      * Collects the {@code HostPlacementInfo} of all hosts, and passes the result to {@code next} on the root group's
      * worker.
      */
-    void ask(Consumer<HostPlacementInfoSet> next) {
+    void ask(Consumer<HostZonesAndCapacities> next) {
         ask(false, next);
     }
 
@@ -125,7 +125,7 @@ public final class HostPlacementInfoCollector {
      * @param refine whether the hosts should take snapshots of their replicas, so that later results have more exact
      *     size estimates
      */
-    void ask(boolean refine, Consumer<HostPlacementInfoSet> next) {
+    void ask(boolean refine, Consumer<HostZonesAndCapacities> next) {
         List<Long> members = List.copyOf(membership.get().table().members().keySet());
         silentNanos.keySet().retainAll(members);
         older.retainAll(members);
@@ -148,7 +148,7 @@ public final class HostPlacementInfoCollector {
                     known.keySet().retainAll(members);
                     zones.putAll(known);
                     zones.keySet().retainAll(members);
-                    next.accept(new HostPlacementInfoSet(members, Map.copyOf(profiles), known, Set.copyOf(older)));
+                    next.accept(new HostZonesAndCapacities(members, Map.copyOf(profiles), known, Set.copyOf(older)));
                 }));
     }
 

@@ -1,11 +1,11 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.WireErrorMessagePhrase;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.internal.status.ReplicaReport;
@@ -37,7 +37,7 @@ final class HostReplacementGuard {
     private final Supplier<GroupCatalogueState> catalogue;
     private final Supplier<Membership> membership;
     private final ReplicaReportCollector survey;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     private volatile @Nullable Refused last;
 
@@ -45,7 +45,7 @@ final class HostReplacementGuard {
             Supplier<GroupCatalogueState> catalogue,
             Supplier<Membership> membership,
             ReplicaReportCollector survey,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.catalogue = catalogue;
         this.membership = membership;
         this.survey = survey;
@@ -89,7 +89,7 @@ final class HostReplacementGuard {
 
     private String refuse(long former, List<String> groups) {
         String text = MemberIds.nameOf(former) + " had this address, and "
-                + WireErrorMessagePhrase.FORMER_HOST_NEEDED.words()
+                + ProtocolErrorPhrase.FORMER_HOST_NEEDED.words()
                 + ": "
                 + String.join(", ", groups.subList(0, Math.min(MAX_NAMED_GROUPS, groups.size())))
                 + (groups.size() > MAX_NAMED_GROUPS ? " and " + (groups.size() - MAX_NAMED_GROUPS) + " more" : "")

@@ -3,8 +3,8 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.GroupHostLayout;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.catalogue.DesiredGroupHosts;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ record InitialReplicaPlacementPlanner(HostPlacementInfoCollector survey, Map<Str
     }
 
     private Draft draft(
-            GroupCatalogueState state, GroupCatalogueCommand.Declare missing, HostPlacementInfoSet answers) {
+            GroupCatalogueState state, GroupCatalogueCommand.Declare missing, HostZonesAndCapacities answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
             // Wait until all hosts respond. Creating the cluster's first group with a fixed number of replicas raises
@@ -42,7 +42,7 @@ record InitialReplicaPlacementPlanner(HostPlacementInfoCollector survey, Map<Str
         }
         PlacementPlanner planner = new PlacementPlanner(state, answers);
         List<GroupDeclaration> possible = new ArrayList<>();
-        Map<String, GroupHostLayout> layouts = new TreeMap<>();
+        Map<String, DesiredGroupHosts> layouts = new TreeMap<>();
         Map<String, List<Long>> lacking = new TreeMap<>();
         String reason = "";
         boolean needsHosts = false;

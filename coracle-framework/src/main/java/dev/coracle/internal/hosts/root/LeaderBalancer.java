@@ -1,12 +1,12 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
-import dev.coracle.internal.hosts.members.LeaderBalanceAggregator;
-import dev.coracle.internal.member.GroupContext;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.hosts.members.LeaderRebalanceResultCollector;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.util.List;
@@ -21,8 +21,8 @@ public final class LeaderBalancer {
     private final GroupCatalogue catalogue;
     private final Supplier<Membership> hosts;
     private final List<HostedMembershipProtocol> protocols;
-    private final GroupContext context;
-    private final MemberTiming timing;
+    private final GroupProcessServiceProvider context;
+    private final MemberClockAndTimeouts timing;
 
     /**
      * Creates a host's leader balancer.
@@ -35,8 +35,8 @@ public final class LeaderBalancer {
             GroupCatalogue catalogue,
             Supplier<Membership> hosts,
             List<HostedMembershipProtocol> protocols,
-            GroupContext context,
-            MemberTiming timing) {
+            GroupProcessServiceProvider context,
+            MemberClockAndTimeouts timing) {
         this.host = host;
         this.catalogue = catalogue;
         this.hosts = hosts;
@@ -59,10 +59,10 @@ public final class LeaderBalancer {
                 .filter(group -> group.row().assignment() == null || group.leads())
                 .toList();
         if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
-            reply.failed(ReplyCallbacks.refused(MemberIds.nameOf(host) + " runs no replica; ask a host that votes"));
+            reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " runs no replica; ask a host that votes"));
             return;
         }
-        LeaderBalanceAggregator balancing = new LeaderBalanceAggregator(own.size() + others.size(), reply);
+        LeaderRebalanceResultCollector balancing = new LeaderRebalanceResultCollector(own.size() + others.size(), reply);
         balancing.balance(own, deadlineNanos);
         others.forEach(id -> balancing.ask(context, id, deadlineNanos - timing.nanoTime()));
     }
@@ -75,6 +75,6 @@ public final class LeaderBalancer {
         List<HostedMembershipProtocol> own = protocols.stream()
                 .filter(group -> group.row().assignment() != null && group.leads())
                 .toList();
-        new LeaderBalanceAggregator(own.size(), reply).balance(own, deadlineNanos);
+        new LeaderRebalanceResultCollector(own.size(), reply).balance(own, deadlineNanos);
     }
 }

@@ -6,7 +6,7 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.GroupNames;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ final class PlacementLogger {
      * Writes a log message for a planned change of a group's hosts, such as the start or the reversal of a move. Called
      * on the host that proposed the change, because only that host knows the reason.
      */
-    static void onStep(Rearrange.Step step, HostPlacementInfoSet answers, String reason) {
+    static void onStep(Rearrange.Step step, HostZonesAndCapacities answers, String reason) {
         GroupMetadata row = step.expected();
         List<Long> hosts = step.layout().hosts();
         long target = step.layout().assignment().target();

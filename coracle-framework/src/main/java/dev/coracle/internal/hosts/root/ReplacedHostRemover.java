@@ -1,13 +1,13 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.World;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.membership.RemoveMemberTask;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import dev.coracle.raft.ConfState;
@@ -26,7 +26,7 @@ final class ReplacedHostRemover {
     private final Supplier<GroupCatalogueState> catalogue;
     private final LeaderRequestRouter root;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
     private final CompletableFuture<VoidResult> done = new CompletableFuture<>();
 
     /**
@@ -41,7 +41,7 @@ final class ReplacedHostRemover {
             Supplier<GroupCatalogueState> catalogue,
             LeaderRequestRouter root,
             World.Worker worker,
-            MemberTiming timing) {
+            MemberClockAndTimeouts timing) {
         this.host = host;
         this.replaced = replaced;
         this.membership = membership;
@@ -69,7 +69,7 @@ final class ReplacedHostRemover {
         } else if (hosts.contains(host)
                 && hosts.learners().contains(replaced)
                 && catalogue.get().groupsOn(replaced).isEmpty()) {
-            Reply<VoidResult> again = ReplyCallbacks.of(removed -> watchLater(), failure -> watchLater());
+            Reply<VoidResult> again = ReplyCallbackFactory.of(removed -> watchLater(), failure -> watchLater());
             new RetryingRequest<>(root, new RemoveMemberTask(replaced), timing.requestDeadlineNanos(), again).begin();
         } else {
             watchLater();

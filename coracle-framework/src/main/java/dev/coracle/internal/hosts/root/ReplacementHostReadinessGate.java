@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
@@ -184,7 +184,7 @@ public final class ReplacementHostReadinessGate {
             }
             placement
                     .mover()
-                    .status(ReplyCallbacks.of(
+                    .status(ReplyCallbackFactory.of(
                             status -> waitFor(lack
                                     + status.obstacles().stream()
                                             .filter(text -> text.contains(name))

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.PlacementStatus;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand.Dropped;
@@ -11,11 +11,11 @@ import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.CommandSender;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.PlacementPlanner;
 import dev.coracle.internal.hosts.planner.PlacementStatusBuilder;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.state.Membership;
 import dev.coracle.node.Reply;
 import java.time.Duration;
@@ -50,13 +50,13 @@ public final class ReplicaMoveCoordinator {
     private static final int MAX_WARNINGS = 3;
 
     private final Supplier<GroupCatalogueState> catalogue;
-    private final RaftNodeHolder root;
+    private final DeferredRaftNodeReference root;
     private final CommandSender<GroupCatalogueCommand, String> commands;
     private final HostPlacementInfoCollector survey;
     private final GroupCatalogueUpdater editor;
     private final Supplier<Membership> hosts;
     private final World.Worker worker;
-    private final MemberTiming timing;
+    private final MemberClockAndTimeouts timing;
 
     private final ReplicaMoveMonitor watch;
 
@@ -88,13 +88,13 @@ public final class ReplicaMoveCoordinator {
 
     ReplicaMoveCoordinator(
             Supplier<GroupCatalogueState> catalogue,
-            RaftNodeHolder root,
+            DeferredRaftNodeReference root,
             CommandSender<GroupCatalogueCommand, String> commands,
             HostPlacementInfoCollector survey,
             GroupCatalogueUpdater editor,
             Supplier<Membership> hosts,
             World.Worker worker,
-            MemberTiming timing,
+            MemberClockAndTimeouts timing,
             ReplicaMoveMonitor watch,
             boolean isConfigured) {
         this.catalogue = catalogue;
@@ -156,7 +156,7 @@ public final class ReplicaMoveCoordinator {
         }
     }
 
-    private void plan(HostPlacementInfoSet answers) {
+    private void plan(HostZonesAndCapacities answers) {
         try {
             GroupCatalogueState state = catalogue.get();
             begin(overview(state, answers, watch.judge(state, answers)));
@@ -178,14 +178,14 @@ public final class ReplicaMoveCoordinator {
         List<Rearrange.Step> steps = overview.plan().due();
         List<Dropped.Stop> orphans = orphans(overview.state());
         if (!orphans.isEmpty()) {
-            commands.proposeOwn(new Dropped(orphans), ReplyCallbacks.of(result -> endRound(), failure -> endRound()));
+            commands.proposeOwn(new Dropped(orphans), ReplyCallbackFactory.of(result -> endRound(), failure -> endRound()));
         } else if (steps.isEmpty() || editor.hold().isHeld()) {
             endRound();
         } else {
             // Do not retry on failure: the next round plans again anyway.
             commands.proposeOwn(
                     new Rearrange(steps),
-                    ReplyCallbacks.of(
+                    ReplyCallbackFactory.of(
                             result -> endRound(overview, result.equals(GroupCatalogue.ACCEPTED)),
                             failure -> endRound(overview, false)));
         }
@@ -257,7 +257,7 @@ public final class ReplicaMoveCoordinator {
     }
 
     private static PlacementStatusBuilder overview(
-            GroupCatalogueState state, HostPlacementInfoSet answers, Map<Long, String> failed) {
+            GroupCatalogueState state, HostZonesAndCapacities answers, Map<Long, String> failed) {
         return new PlacementStatusBuilder(state, answers, new PlacementPlanner(state, answers).plan(failed));
     }
 
@@ -273,7 +273,7 @@ public final class ReplicaMoveCoordinator {
                         reply.done(overview(catalogue.get(), answers, Map.of()).status(doubts, watch::ageOf)));
         editor.catchUp(
                 timing.nanoTime() + Math.min(timing.requestNanos() / 4, MAX_CATCH_UP_NANOS),
-                ReplyCallbacks.of(
+                ReplyCallbackFactory.of(
                         state -> ask.accept(List.of()),
                         failure -> worker.execute(() -> ask.accept(List.of(failure.text()
                                 + ", so its list of groups may be out of date, and nothing can move")))));

@@ -5,7 +5,7 @@ import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
 import dev.coracle.internal.hosts.planner.FailedReplicaMove;
 import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
-import dev.coracle.internal.hosts.planner.HostPlacementInfoSet;
+import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;
 import dev.coracle.internal.hosts.planner.HostResourceReport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,7 +129,7 @@ final class ReplicaMoveMonitor {
      * Returns the replica moves that have failed and must be reverted, as a map from group ID to the reason for the
      * failure. The root group's leader calls this method each time it plans moves.
      */
-    synchronized Map<Long, String> judge(GroupCatalogueState state, HostPlacementInfoSet answers) {
+    synchronized Map<Long, String> judge(GroupCatalogueState state, HostZonesAndCapacities answers) {
         Map<GroupMetadata, Move> moving = new LinkedHashMap<>();
         Set<Long> busyHosts = new HashSet<>();
         for (GroupMetadata row : state.groups().values()) {
@@ -166,7 +166,7 @@ final class ReplicaMoveMonitor {
     }
 
     private @Nullable String failureOf(
-            GroupMetadata row, Move move, HostPlacementInfoSet answers, Set<Long> busyHosts) {
+            GroupMetadata row, Move move, HostZonesAndCapacities answers, Set<Long> busyHosts) {
         long nowNanos = nanoTime.getAsLong();
         long patienceNanos = PATIENCE_TIMEOUTS * electionNanos;
         HostResourceReport.Arrival arrival = answers.arrivalOf(row);

@@ -11,8 +11,8 @@ import dev.coracle.internal.hosts.members.HostedMembershipPolicy;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.members.ReplicaChangeReporter;
 import dev.coracle.internal.hosts.planner.HostPlacementInfo;
-import dev.coracle.internal.local.RaftNodeHolder;
-import dev.coracle.internal.member.GroupContext;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.request.LeaderRequestRouter;
@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaPlacementCoordinator {
     private final GroupCatalogue catalogue;
-    private final RaftNodeHolder root;
+    private final DeferredRaftNodeReference root;
     private final MemberThreadsAndListeners resources;
     private final ReplicaChangeReporter reports;
     private final ReplicaMoveCoordinator mover;
-    private final MoveRequestHandler requests;
+    private final ReplicaMoveRequestHandler requests;
     private final HostPlacementInfoCollector survey;
     private final GroupCatalogueUpdater editor;
     private final Supplier<Membership> hosts;
@@ -87,7 +87,7 @@ public final class ReplicaPlacementCoordinator {
         SupportedGroupTypesQuery types = new SupportedGroupTypesQuery(
                 id, root.context().contacts(), root.context().caller(), resources.worker, resources.timing);
         hosts = root.replica()::membership;
-        GroupContext context = root.context();
+        GroupProcessServiceProvider context = root.context();
         isRestored = ClusterIds.isRestored(context.identity().clusterId());
         ReplicaMoveMonitor watch = new ReplicaMoveMonitor(resources.timing::nanoTime, resources.timing.electionNanos());
         survey = new HostPlacementInfoCollector(
@@ -113,7 +113,7 @@ public final class ReplicaPlacementCoordinator {
                 resources.timing,
                 watch,
                 usesZones || !replicas.isEmpty());
-        requests = new MoveRequestHandler(commands, editor, survey, watch);
+        requests = new ReplicaMoveRequestHandler(commands, editor, survey, watch);
         route = root.route();
         succession = succession(id, root.settings().replaces);
         joinGuard = new HostReplacementGuard(catalogue::state, hosts, replicaSurvey, resources.timing);
@@ -175,7 +175,7 @@ public final class ReplicaPlacementCoordinator {
         return balancer;
     }
 
-    public MoveRequestHandler requests() {
+    public ReplicaMoveRequestHandler requests() {
         return requests;
     }
 

@@ -3,7 +3,7 @@ package dev.coracle.internal.hosts.root;
 import dev.coracle.Caller;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.local.GroupAddressBook;
-import dev.coracle.internal.settings.MemberTiming;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
 import dev.coracle.internal.status.HostStatusRpc;
 import dev.coracle.internal.status.ReplicaReport;
 import java.time.Duration;
@@ -27,7 +27,7 @@ public record ReplicaReportCollector(
         LongFunction<CompletableFuture<List<ReplicaReport>>> own,
         GroupAddressBook contacts,
         Caller caller,
-        MemberTiming timing) {
+        MemberClockAndTimeouts timing) {
 
     /** The reports of the hosts that responded, by host ID and then by the group's cluster ID. */
     public record Answers(Map<Long, Map<Long, ReplicaReport>> hosts) {

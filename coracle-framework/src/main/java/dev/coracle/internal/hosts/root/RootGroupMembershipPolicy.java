@@ -1,7 +1,7 @@
 package dev.coracle.internal.hosts.root;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
@@ -145,7 +145,7 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
             GroupCatalogueState state = catalogue.state();
             for (long host : hosts) {
                 if (state.hosts().contains(host) && maybeEnd()) {
-                    reply.failed(ReplyCallbacks.refused(
+                    reply.failed(ReplyCallbackFactory.refused(
                             "another request has promoted " + MemberIds.nameOf(host) + " meanwhile"));
                 }
             }
@@ -159,7 +159,7 @@ public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy 
             for (long host : hosts) {
                 List<GroupMetadata> groups = state.groupsOn(host);
                 if (!groups.isEmpty() && maybeEnd()) {
-                    reply.failed(ReplyCallbacks.failure(kind, stillNeeded(host, groups)));
+                    reply.failed(ReplyCallbackFactory.failure(kind, stillNeeded(host, groups)));
                 }
             }
             run();

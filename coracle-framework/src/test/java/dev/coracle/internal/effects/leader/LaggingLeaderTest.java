@@ -8,7 +8,7 @@ import dev.coracle.ValueStateMachine;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Recipient;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.catalogue.GroupCatalogue;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
@@ -62,7 +62,7 @@ class LaggingLeaderTest {
 
         @Override
         public void catchUp(Reply<GroupCatalogueState> reply) {
-            reply.failed(ReplyCallbacks.refused("no majority"));
+            reply.failed(ReplyCallbackFactory.refused("no majority"));
         }
 
         @Override
@@ -148,6 +148,6 @@ class LaggingLeaderTest {
     }
 
     private Reply<DeliveryReceipt> noted() {
-        return ReplyCallbacks.of(outcomes::add, failure -> outcomes.add(failure.text()));
+        return ReplyCallbackFactory.of(outcomes::add, failure -> outcomes.add(failure.text()));
     }
 }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.Heap;
 import dev.coracle.internal.base.MemberLogger;
-import dev.coracle.internal.base.ReplyCallbacks;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.settings.MemberConfiguration;
 import java.util.ArrayList;
@@ -21,8 +21,8 @@ class ProposalThrottleTest {
         ProposalThrottle pacer = new ProposalThrottle(limits, null, null, new MemberLogger(""));
         List<Object> results = new ArrayList<>();
 
-        pacer.submit(0, ReplyCallbacks.of(results::add, failure -> runOutOfMemory()), turn -> runOutOfMemory());
-        pacer.submit(0, ReplyCallbacks.of(results::add, results::add), turn -> turn.done("next"));
+        pacer.submit(0, ReplyCallbackFactory.of(results::add, failure -> runOutOfMemory()), turn -> runOutOfMemory());
+        pacer.submit(0, ReplyCallbackFactory.of(results::add, results::add), turn -> turn.done("next"));
 
         assertThat(results).containsExactly("next");
     }

@@ -77,7 +77,7 @@ class PlacementPlannerTest {
         return catalogue.state().groups().values();
     }
 
-    private HostPlacementInfoSet survey() {
+    private HostZonesAndCapacities survey() {
         Map<Long, HostPlacementInfo> profiles = new TreeMap<>();
         Set<Long> all = rows().stream()
                 .map(GroupMetadata::id)
@@ -98,7 +98,7 @@ class PlacementPlannerTest {
                         zones,
                         id == 1 ? failures : List.of())));
         profiles.keySet().removeAll(silent);
-        return new HostPlacementInfoSet(List.copyOf(zones.keySet()), profiles, zones, older);
+        return new HostZonesAndCapacities(List.copyOf(zones.keySet()), profiles, zones, older);
     }
 
     private HostResourceReport figures(long host) {

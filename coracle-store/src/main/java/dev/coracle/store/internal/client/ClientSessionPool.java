@@ -53,7 +53,7 @@ final class ClientSessionPool {
         CompletableFuture<StoreResponse> reply = new CompletableFuture<>();
         Slot slot = take();
         if (slot == null) {
-            return CompletableFuture.failedFuture(StoreFailures.retryable(
+            return CompletableFuture.failedFuture(StoreExceptionFactory.retryable(
                     RaftException.Kind.OVERLOADED,
                     "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
         }
@@ -108,7 +108,7 @@ final class ClientSessionPool {
      */
     private static RaftException notSent(RaftException failure) {
         return failure.certainty() == RaftException.Certainty.UNKNOWN
-                ? StoreFailures.retryable(failure.kind(), "no session could be opened: " + failure.getMessage())
+                ? StoreExceptionFactory.retryable(failure.kind(), "no session could be opened: " + failure.getMessage())
                 : failure;
     }
 

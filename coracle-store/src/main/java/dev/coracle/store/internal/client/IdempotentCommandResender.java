@@ -76,7 +76,7 @@ public final class IdempotentCommandResender {
     private void onAnswer(StoreResponse reply, @Nullable Throwable failure, boolean last) {
         if (failure == null) {
             outcome.complete(reply);
-        } else if (last || !StoreFailures.isUnknown(failure)) {
+        } else if (last || !StoreExceptionFactory.isUnknown(failure)) {
             outcome.completeExceptionally(failure);
         }
     }

@@ -164,7 +164,7 @@ public final class LongPollSender {
         private void send(Poll poll) {
             try {
                 CompletableFuture<StoreResponse> sent = stopped.getAsBoolean()
-                        ? CompletableFuture.failedFuture(StoreFailures.stopped())
+                        ? CompletableFuture.failedFuture(StoreExceptionFactory.stopped())
                         : cluster.poll(poll.question, poll.timeout);
                 poll.sent = sent;
                 scheduler.whenAnswered(
@@ -189,7 +189,7 @@ public final class LongPollSender {
             if (problem == null) {
                 poll.complete(reply);
             } else if (!timedOut
-                    && !StoreFailures.isOverload(problem)
+                    && !StoreExceptionFactory.isOverload(problem)
                     && (failure == null || !StoreErrorMessagePrefix.STARTING.matches(failure))) {
                 poll.completeExceptionally(problem);
             } else {
@@ -218,7 +218,7 @@ public final class LongPollSender {
             for (int left = putOffCount(); left > 0; left--) {
                 Poll poll = oldest();
                 if (stopped.getAsBoolean()) {
-                    poll.completeExceptionally(StoreFailures.stopped());
+                    poll.completeExceptionally(StoreExceptionFactory.stopped());
                 } else if (!poll.isDone()) {
                     if (places >= ROUND_PLACES || !maybeTake(poll, newPlaces + ROUND_PLACES)) {
                         break;

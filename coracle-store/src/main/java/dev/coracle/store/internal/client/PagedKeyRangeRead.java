@@ -46,7 +46,7 @@ public final class PagedKeyRangeRead {
                         (reply, failure) -> {
                             if (failure == null) {
                                 onPage((StoreResponse.Ran) reply);
-                            } else if (StoreFailures.is(StoreException.Kind.COMPACTED, failure)
+                            } else if (StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)
                                     && whole.revision() <= 0
                                     && restarts++ < MAX_RESTARTS) {
                                 entries.clear();

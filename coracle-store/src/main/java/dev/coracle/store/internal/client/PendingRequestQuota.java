@@ -30,7 +30,7 @@ final class PendingRequestQuota {
     CompletableFuture<StoreResponse> within(int sizeBytes, Supplier<CompletableFuture<StoreResponse>> request) {
         Room room = new Room(sizeBytes);
         if (!maybeTake(room)) {
-            return CompletableFuture.failedFuture(StoreFailures.retryable(
+            return CompletableFuture.failedFuture(StoreExceptionFactory.retryable(
                     RaftException.Kind.OVERLOADED,
                     "this process has " + MAX_REQUESTS + " requests or " + maxBytes
                             + " bytes of them pending, which is the limit; wait for some to end"));
@@ -42,7 +42,7 @@ final class PendingRequestQuota {
                 try {
                     room.outcome.complete(pending.join());
                 } catch (CompletionException failure) {
-                    room.outcome.completeExceptionally(StoreFailures.cause(failure));
+                    room.outcome.completeExceptionally(StoreExceptionFactory.cause(failure));
                 }
             });
         } catch (RuntimeException | Error thrown) {

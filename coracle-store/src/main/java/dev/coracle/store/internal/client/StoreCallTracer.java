@@ -34,13 +34,13 @@ public final class StoreCallTracer {
      */
     public <T> CompletableFuture<T> of(RequestObserver.Kind kind, Supplier<CompletableFuture<T>> begin) {
         RequestObserver.Trace trace =
-                observer == null || TracedCall.current() != null ? null : observer.onStart(kind, GROUP);
+                observer == null || StoreCallTrace.current() != null ? null : observer.onStart(kind, GROUP);
         if (trace == null) {
             return begin.get();
         }
-        TracedCall call = new TracedCall(trace);
+        StoreCallTrace call = new StoreCallTrace(trace);
         try {
-            CompletableFuture<T> result = TracedCall.within(call, begin);
+            CompletableFuture<T> result = StoreCallTrace.within(call, begin);
             // If the result wraps an internal future, end the trace when that one completes. The wrapper also runs the
             // application's callbacks, which could delay the end of the trace.
             scheduler.whenDone(
@@ -67,7 +67,7 @@ public final class StoreCallTracer {
         if (failure == null) {
             return RequestObserver.Trace.OK;
         }
-        return StoreFailures.cause(failure) instanceof StoreException refusal
+        return StoreExceptionFactory.cause(failure) instanceof StoreException refusal
                 ? refusal.kind().name()
                 : RaftException.of(failure).kind().name();
     }

@@ -120,7 +120,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
      * as pending.
      */
     static boolean isOverdue(Throwable failure) {
-        return OVERDUE.equals(StoreFailures.cause(failure).getMessage());
+        return OVERDUE.equals(StoreExceptionFactory.cause(failure).getMessage());
     }
 
     /**
@@ -135,7 +135,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
                     if (failure == null) {
                         mapped.complete(function.apply(value));
                     } else {
-                        mapped.completeExceptionally(new CompletionException(StoreFailures.cause(failure)));
+                        mapped.completeExceptionally(new CompletionException(StoreExceptionFactory.cause(failure)));
                     }
                 },
                 failing(mapped));
@@ -253,7 +253,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
         try {
             return future.join();
         } catch (CompletionException e) {
-            throw StoreFailures.onThisThread(e);
+            throw StoreExceptionFactory.onThisThread(e);
         }
     }
 
@@ -278,7 +278,7 @@ public final class StoreCallbackScheduler implements AutoCloseable {
      * allocate no memory, so that they work when the heap is full.
      */
     private abstract class Step extends IntrusiveList.Link<Step> {
-        final @Nullable TracedCall call = TracedCall.current();
+        final @Nullable StoreCallTrace call = StoreCallTrace.current();
         private final Consumer<Throwable> onError;
         private boolean begun;
 
@@ -330,11 +330,11 @@ public final class StoreCallbackScheduler implements AutoCloseable {
         public void run() {
             try {
                 if (maybeBegin()) {
-                    TracedCall former = TracedCall.swap(call);
+                    StoreCallTrace former = StoreCallTrace.swap(call);
                     try {
                         action.run();
                     } finally {
-                        TracedCall.swap(former);
+                        StoreCallTrace.swap(former);
                     }
                     forget(this);
                 }
@@ -370,11 +370,11 @@ public final class StoreCallbackScheduler implements AutoCloseable {
         private boolean run(T value, @Nullable Throwable failure) {
             try {
                 if (maybeBegin()) {
-                    TracedCall former = TracedCall.swap(call);
+                    StoreCallTrace former = StoreCallTrace.swap(call);
                     try {
                         action.accept(value, failure);
                     } finally {
-                        TracedCall.swap(former);
+                        StoreCallTrace.swap(former);
                     }
                     forget(this);
                 }

@@ -45,7 +45,7 @@ public enum StoreErrorMessagePrefix {
 
     /** Returns whether the failure is this refusal, raised either locally or by another member. */
     boolean matches(Throwable failure) {
-        Throwable cause = StoreFailures.cause(failure);
+        Throwable cause = StoreExceptionFactory.cause(failure);
         return (cause instanceof RaftException ? cause.getCause() : cause) instanceof CommandRefusedException refusal
                 && refusal.getMessage().startsWith(words);
     }

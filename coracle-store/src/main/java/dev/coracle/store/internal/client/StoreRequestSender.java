@@ -109,7 +109,7 @@ public final class StoreRequestSender {
      * task throws, it is run again.
      */
     public boolean maybeRetry(Throwable failure, Runnable again) {
-        boolean worthIt = !hasStopped() && StoreFailures.isTemporary(failure);
+        boolean worthIt = !hasStopped() && StoreExceptionFactory.isTemporary(failure);
         if (worthIt) {
             warnOfRetry(failure);
             scheduler.schedule(again, PAUSE_NANOS);
@@ -120,7 +120,7 @@ public final class StoreRequestSender {
     /** Logs a retry, since the application has no other way to learn why a lock or a watch makes no progress. */
     private void warnOfRetry(Throwable failure) {
         maybeWarn(
-                "a lock or a watch tries again: " + StoreFailures.cause(failure).getMessage());
+                "a lock or a watch tries again: " + StoreExceptionFactory.cause(failure).getMessage());
     }
 
     /** Logs a warning, unless one was logged in the last ten seconds. */
@@ -172,7 +172,7 @@ public final class StoreRequestSender {
 
     private void tryOnce(Sender sender, long deadlineNanos, CompletableFuture<StoreResponse> outcome) {
         if (hasStopped()) {
-            outcome.completeExceptionally(StoreFailures.stopped());
+            outcome.completeExceptionally(StoreExceptionFactory.stopped());
             return;
         }
         Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
@@ -199,10 +199,10 @@ public final class StoreRequestSender {
         boolean expired = raft.kind() == RaftException.Kind.SESSION_EXPIRED
                 && raft.certainty() != RaftException.Certainty.UNKNOWN;
         if (!expired && !StoreErrorMessagePrefix.STARTING.matches(failure)) {
-            outcome.completeExceptionally(StoreFailures.orFull(raft));
+            outcome.completeExceptionally(StoreExceptionFactory.orFull(raft));
         } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
             if (expired) {
-                outcome.completeExceptionally(StoreFailures.retryable(raft.kind(), String.valueOf(raft.getMessage())));
+                outcome.completeExceptionally(StoreExceptionFactory.retryable(raft.kind(), String.valueOf(raft.getMessage())));
             } else {
                 failAsNotStarted(outcome);
             }
@@ -226,7 +226,7 @@ public final class StoreRequestSender {
         scheduler.whenAnswered(
                 status,
                 Duration.ofNanos(PAUSE_NANOS),
-                (unused, failure) -> outcome.completeExceptionally(StoreFailures.retryable(
+                (unused, failure) -> outcome.completeExceptionally(StoreExceptionFactory.retryable(
                         RaftException.Kind.NO_LEADER,
                         failure != null && RaftException.of(failure).kind() == RaftException.Kind.NO_LEADER
                                 ? String.valueOf(RaftException.of(failure).getMessage())

@@ -147,7 +147,7 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
         if (!isCompletedExceptionally() || isCancelled()) {
             throw new IllegalStateException("the future has not failed");
         }
-        return StoreFailures.cause(failureOf(outcome));
+        return StoreExceptionFactory.cause(failureOf(outcome));
     }
 
     @Override

@@ -171,10 +171,10 @@ public final class WatchManager {
         }
 
         private void onFailure(Throwable failure, Runnable again) {
-            if (onContent != null && StoreFailures.is(StoreException.Kind.COMPACTED, failure)) {
+            if (onContent != null && StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)) {
                 load(onContent);
             } else if (!requests.maybeRetry(failure, again)) {
-                fail(StoreFailures.cause(failure));
+                fail(StoreExceptionFactory.cause(failure));
             }
         }
 

@@ -3,7 +3,7 @@ package dev.coracle.store.internal.facade;
 import dev.coracle.RaftException;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreResultFuture;
-import dev.coracle.store.internal.client.TracedCall;
+import dev.coracle.store.internal.client.StoreCallTrace;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -19,7 +19,7 @@ final class AsyncStoreCall<R> {
     final StoreResultFuture<R> result;
 
     private final StoreCallbackScheduler scheduler;
-    private final @Nullable TracedCall traced = TracedCall.current();
+    private final @Nullable StoreCallTrace traced = StoreCallTrace.current();
 
     AsyncStoreCall(StoreCallbackScheduler scheduler) {
         this.scheduler = scheduler;
@@ -53,7 +53,7 @@ final class AsyncStoreCall<R> {
      * Runs {@code request} with this call's tracing context active, so that the request appears in the call's trace.
      */
     <T> CompletableFuture<T> send(Supplier<CompletableFuture<T>> request) {
-        return TracedCall.within(traced, request);
+        return StoreCallTrace.within(traced, request);
     }
 
     private <T> void run(Consumer<T> step, T answer) {

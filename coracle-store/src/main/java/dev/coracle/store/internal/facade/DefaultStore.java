@@ -138,7 +138,7 @@ public final class DefaultStore implements Store {
 
     @Override
     public <V> StoreMap<V> map(String name, Codec<V> values) {
-        return new KeyBackedMap<>(name, values, keys, watches, scheduler, requests.timeout(), requests.traces());
+        return new PrefixBasedStoreMap<>(name, values, keys, watches, scheduler, requests.timeout(), requests.traces());
     }
 
     @Override

@@ -4,7 +4,7 @@ import dev.coracle.node.Clock;
 import dev.coracle.store.internal.client.IdempotentCommandResender;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreConnection;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -72,7 +72,7 @@ public final class LeaseKeeper {
     /** Returns the current lease if it is still valid, and otherwise requests a new one. */
     synchronized CompletableFuture<ProcessLease> lease() {
         if (closed) {
-            return CompletableFuture.failedFuture(StoreFailures.stopped());
+            return CompletableFuture.failedFuture(StoreExceptionFactory.stopped());
         }
         if (newest == null
                 || newest.isCompletedExceptionally()

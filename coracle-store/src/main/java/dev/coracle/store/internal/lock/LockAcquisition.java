@@ -8,7 +8,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.LocalLockWaiterQueues;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -132,7 +132,7 @@ final class LockAcquisition {
 
     private void watchDeadline() {
         if (requests.hasStopped()) {
-            outcome.completeExceptionally(StoreFailures.stopped());
+            outcome.completeExceptionally(StoreExceptionFactory.stopped());
         } else if (!maybeGiveUp()) {
             long passedNanos = scheduler.nanoTime() - startNanos;
             long nextNanos = passedNanos < timeoutNanos ? timeoutNanos : firstAnswerNanos;
@@ -373,7 +373,7 @@ final class LockAcquisition {
 
     private void retryOrFail(Throwable failure, Runnable again) {
         if (!requests.maybeRetry(failure, () -> later(again))) {
-            outcome.completeExceptionally(requests.hasStopped() ? StoreFailures.stopped() : failure);
+            outcome.completeExceptionally(requests.hasStopped() ? StoreExceptionFactory.stopped() : failure);
         }
     }
 }

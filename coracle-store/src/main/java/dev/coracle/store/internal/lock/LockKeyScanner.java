@@ -23,7 +23,7 @@ final class LockKeyScanner {
     private static final int MAX_READS = 50;
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
     private static final List<Span> WITHOUT_LOCKS =
-            List.of(Span.prefix("map:"), Span.prefix("counter:"), Span.prefix(LockOwnerInfoKeys.PREFIX));
+            List.of(Span.prefix("map:"), Span.prefix("counter:"), Span.prefix(LockOwnerKeyFormat.PREFIX));
 
     /**
      * One page of locks found by a scan.

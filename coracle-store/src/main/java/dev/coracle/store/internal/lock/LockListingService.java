@@ -12,7 +12,7 @@ import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -156,7 +156,7 @@ public final class LockListingService implements LockDirectory {
         return roleCheck
                 .get()
                 .exceptionallyCompose(
-                        failure -> CompletableFuture.failedFuture(unconfirmed(StoreFailures.cause(failure))));
+                        failure -> CompletableFuture.failedFuture(unconfirmed(StoreExceptionFactory.cause(failure))));
     }
 
     /**
@@ -173,8 +173,8 @@ public final class LockListingService implements LockDirectory {
                     cause);
         }
         return scheduler.isClosed()
-                ? StoreFailures.stopped()
-                : StoreFailures.retryable(
+                ? StoreExceptionFactory.stopped()
+                : StoreExceptionFactory.retryable(
                         RaftException.Kind.NO_LEADER,
                         "nothing was changed, since no member has answered: " + cause.getMessage());
     }

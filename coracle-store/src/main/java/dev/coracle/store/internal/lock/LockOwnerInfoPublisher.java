@@ -7,7 +7,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreStatus;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the informational keys ({@link LockOwnerInfoKeys}) that show a process's name and when it acquired its locks.
+ * Writes the informational keys ({@link LockOwnerKeyFormat}) that show a process's name and when it acquired its locks.
  * Writing them never delays or fails a lock. The name is written together with the lease's first lock key. The
  * acquisition times are written in the background, and are omitted for locks that are held only briefly.
  */
@@ -72,7 +72,7 @@ final class LockOwnerInfoPublisher {
     LockOwnerInfoPublisher(long lease, String processName, StoreRequestSender requests) {
         this.lease = lease;
         this.requests = requests;
-        name = Op.put(LockOwnerInfoKeys.name(lease), ByteString.copyFromUtf8(processName))
+        name = Op.put(LockOwnerKeyFormat.name(lease), ByteString.copyFromUtf8(processName))
                 .withLease(lease);
         scheduler = requests.scheduler();
         nextNanos = scheduler.nanoTime();
@@ -97,7 +97,7 @@ final class LockOwnerInfoPublisher {
                     named.set(put);
                     if (put) {
                         outcome.complete(withoutLastResult((StoreResponse.Ran) reply));
-                    } else if (failure != null && StoreFailures.is(StoreException.Kind.FULL, failure)) {
+                    } else if (failure != null && StoreExceptionFactory.is(StoreException.Kind.FULL, failure)) {
                         crowded = true;
                         scheduler.whenDone(
                                 requests.once(new Request.Write(txn), timeout),
@@ -147,7 +147,7 @@ final class LockOwnerInfoPublisher {
         Map<Long, List<ProcessLease.Held>> groups = holder.holds().stream()
                 .filter(held -> nowNanos - held.sinceNanos() >= MIN_AGE_NANOS)
                 .collect(Collectors.groupingBy(
-                        held -> LockOwnerInfoKeys.groupOf(held.token()), TreeMap::new, Collectors.toList()));
+                        held -> LockOwnerKeyFormat.groupOf(held.token()), TreeMap::new, Collectors.toList()));
         List<Long> ended = written.keySet().stream()
                 .filter(group -> !groups.containsKey(group))
                 .limit(MAX_GROUPS)
@@ -167,13 +167,13 @@ final class LockOwnerInfoPublisher {
 
     private void write(List<Long> ended, Map<Long, List<ProcessLease.Held>> groups) {
         List<Op> ops = new ArrayList<>();
-        ended.forEach(group -> ops.add(Op.delete(Span.of(LockOwnerInfoKeys.times(lease, group)))));
+        ended.forEach(group -> ops.add(Op.delete(Span.of(LockOwnerKeyFormat.times(lease, group)))));
         Map<Long, Set<Long>> news = new TreeMap<>();
         groups.forEach((group, holds) -> {
             Set<Long> tokens = holds.stream().map(ProcessLease.Held::token).collect(Collectors.toSet());
             if (ops.size() < MAX_GROUPS
                     && !written.computeIfAbsent(group, unused -> Set.of()).containsAll(tokens)) {
-                ops.add(Op.put(LockOwnerInfoKeys.times(lease, group), LockOwnerInfoKeys.encode(holds))
+                ops.add(Op.put(LockOwnerKeyFormat.times(lease, group), LockOwnerKeyFormat.encode(holds))
                         .withLease(lease));
                 news.put(group, tokens);
             }
@@ -203,7 +203,7 @@ final class LockOwnerInfoPublisher {
                 (reply, failure) -> {
                     if (failure == null) {
                         onSuccess.accept(reply);
-                    } else if (StoreFailures.is(StoreException.Kind.FULL, failure)) {
+                    } else if (StoreExceptionFactory.is(StoreException.Kind.FULL, failure)) {
                         crowded = true;
                     }
                     done.complete(true);

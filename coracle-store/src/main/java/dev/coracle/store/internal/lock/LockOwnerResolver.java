@@ -9,7 +9,7 @@ import dev.coracle.store.LockState;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -26,7 +26,7 @@ final class LockOwnerResolver {
 
     /**
      * The length in bytes at which the description of a lock's owner is truncated. The values that Coracle writes to
-     * {@link LockOwnerInfoKeys} are always shorter, but any client can overwrite those keys with longer values.
+     * {@link LockOwnerKeyFormat} are always shorter, but any client can overwrite those keys with longer values.
      */
     private static final int MAX_VALUE_BYTES = 16 << 10;
 
@@ -59,7 +59,7 @@ final class LockOwnerResolver {
 
     private CompletableFuture<Contender> describe(
             LockKeyRange queue, KeyValue entry, @Nullable Instant since, String value) {
-        return value(LockOwnerInfoKeys.name(entry.lease()))
+        return value(LockOwnerKeyFormat.name(entry.lease()))
                 .thenApply(name -> new Contender(
                         entry.createRevision(),
                         entry.lease(),
@@ -75,8 +75,8 @@ final class LockOwnerResolver {
         ProcessLease.Held own = ownHolds.get(token);
         return own != null && own.claim().key.equals(entry.key())
                 ? CompletableFuture.completedFuture(Optional.of(Instant.ofEpochMilli(own.sinceMillis())))
-                : value(LockOwnerInfoKeys.times(entry.lease(), LockOwnerInfoKeys.groupOf(token)))
-                        .thenApply(times -> times.map(text -> LockOwnerInfoKeys.since(text, token)));
+                : value(LockOwnerKeyFormat.times(entry.lease(), LockOwnerKeyFormat.groupOf(token)))
+                        .thenApply(times -> times.map(text -> LockOwnerKeyFormat.since(text, token)));
     }
 
     /**
@@ -89,7 +89,7 @@ final class LockOwnerResolver {
                 ? CompletableFuture.completedFuture(Optional.empty())
                 : keys.lease(entry.lease())
                         .thenApply(this::granted)
-                        .exceptionallyCompose(failure -> StoreFailures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)
+                        .exceptionallyCompose(failure -> StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)
                                 ? CompletableFuture.completedFuture(Optional.empty())
                                 : CompletableFuture.failedFuture(failure));
         return value(entry.key())

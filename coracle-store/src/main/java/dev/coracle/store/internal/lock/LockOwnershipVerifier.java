@@ -105,7 +105,7 @@ final class LockOwnershipVerifier {
         List<ProcessLease.Held> batch = holds.subList(from, Math.min(holds.size(), from + KEYS_PER_READ));
         List<Op> reads = new ArrayList<>();
         batch.forEach(held -> reads.add(Op.get(Span.of(held.claim().key)).withContent(Op.Get.Content.KEYS)));
-        reads.add(Op.get(Span.of(LockOwnerInfoKeys.name(lease.id))).withContent(Op.Get.Content.COUNT));
+        reads.add(Op.get(Span.of(LockOwnerKeyFormat.name(lease.id))).withContent(Op.Get.Content.COUNT));
         scheduler.whenDone(
                 requests.check(new Request.Read(Op.all(reads.toArray(Op[]::new))), timeout),
                 (reply, failure) -> {

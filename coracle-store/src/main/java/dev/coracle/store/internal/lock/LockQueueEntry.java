@@ -8,7 +8,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
@@ -96,7 +96,7 @@ final class LockQueueEntry {
             scheduler.whenDone(
                     puts.send(() -> withdrawing.get()
                             ? CompletableFuture.failedFuture(
-                                    StoreFailures.retryable(RaftException.Kind.TIMED_OUT, "the claim was withdrawn"))
+                                    StoreExceptionFactory.retryable(RaftException.Kind.TIMED_OUT, "the claim was withdrawn"))
                             : lease.presence.writeWithName(txn, ttl)),
                     (reply, failure) -> onPlaced(reply, failure, result),
                     thrown -> onPlaced(null, RaftException.of(thrown), result));
@@ -119,11 +119,11 @@ final class LockQueueEntry {
             result.complete(ran.result());
             return;
         }
-        if (StoreFailures.isUnknown(failure)) {
+        if (StoreExceptionFactory.isUnknown(failure)) {
             // The put may still be applied later, even after a delete of its key. Abandon the lease, so that the key
             // expires with it in any case.
             lease.abandon("the outcome of another attempt on its lease is unknown");
-        } else if (StoreFailures.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
+        } else if (StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
             lease.abandon(ProcessLease.ENDED);
         }
         placed.complete(false);

@@ -9,7 +9,7 @@ import dev.coracle.store.Result;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.client.StoreRequestSender;
 import dev.coracle.store.internal.model.LockAndMapKeyNaming;
 import dev.coracle.store.internal.model.Request;
@@ -285,7 +285,7 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
                                     token.complete(OptionalLong.empty());
                                 } else if (failure == null) {
                                     next.accept(reply);
-                                } else if (StoreFailures.is(StoreException.Kind.COMPACTED, failure)) {
+                                } else if (StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)) {
                                     awaitRoom();
                                 } else {
                                     token.completeExceptionally(failure);

@@ -5,7 +5,7 @@ import dev.coracle.GroupService;
 import dev.coracle.GroupType;
 import dev.coracle.Raft;
 import dev.coracle.World;
-import dev.coracle.store.internal.client.TracedCall;
+import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.wire.Wire;
@@ -25,7 +25,7 @@ public final class HostedStoreService implements GroupService<Request, StoreResp
     public static final GroupType<Request, StoreResponse, StoreStateMachine> TYPE = GroupType.ofService(
                     GROUP, HostedStoreService::new, Wire.REQUESTS, Wire.REPLIES)
             .kind(ClusterKind.STORE)
-            .requestObserver(TracedCall.REQUESTS)
+            .requestObserver(StoreCallTrace.REQUESTS)
             .maxEntryBytes(Wire.MAX_ENTRY_BYTES);
 
     private final World world;

@@ -5,7 +5,7 @@ import dev.coracle.Raft;
 import dev.coracle.World;
 import dev.coracle.store.internal.client.StoreErrorMessagePrefix;
 import dev.coracle.store.internal.client.StoreLogging;
-import dev.coracle.store.internal.client.TracedCall;
+import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import java.time.Duration;
@@ -74,7 +74,7 @@ final class LocalQueryRouter {
         if (behind) {
             return raft.query(question, timeout);
         }
-        TracedCall call = TracedCall.current();
+        StoreCallTrace call = StoreCallTrace.current();
         long sentNanos = world.clock().nanoTime();
         long patienceNanos = Math.max(1, Math.min(PATIENCE.toNanos(), timeout.toNanos() / 2));
         return raft.read(
@@ -90,7 +90,7 @@ final class LocalQueryRouter {
                         return CompletableFuture.<StoreResponse>failedFuture(failure);
                     }
                     doubted = true;
-                    return TracedCall.within(call, () -> raft.query(question, timeout.minusNanos(passedNanos)));
+                    return StoreCallTrace.within(call, () -> raft.query(question, timeout.minusNanos(passedNanos)));
                 })
                 .thenCompose(Function.identity());
     }

@@ -5,7 +5,7 @@ import dev.coracle.World;
 import dev.coracle.node.Clock;
 import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
@@ -84,7 +84,7 @@ final class QueryWorker {
         PendingQuery answer;
         synchronized (this) {
             if (closed) {
-                return CompletableFuture.failedFuture(StoreFailures.stopped());
+                return CompletableFuture.failedFuture(StoreExceptionFactory.stopped());
             }
             answer = new PendingQuery(nextNumber++, timeLeft, places);
             byDeadline.add(answer);
@@ -128,7 +128,7 @@ final class QueryWorker {
             answer = first(byWaitEnd);
         }
         for (PendingQuery answer = first(byDeadline); answer != null && answer.deadlineNanos <= nowNanos; ) {
-            answer.fail(StoreFailures.retryable(
+            answer.fail(StoreExceptionFactory.retryable(
                     RaftException.Kind.TIMED_OUT, "the member did not get to the read in time; others read too much"));
             answer = first(byDeadline);
         }
@@ -144,7 +144,7 @@ final class QueryWorker {
         }
         worker.close();
         for (PendingQuery answer = first(byDeadline); answer != null; answer = first(byDeadline)) {
-            answer.fail(StoreFailures.stopped());
+            answer.fail(StoreExceptionFactory.stopped());
         }
     }
 

@@ -10,7 +10,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.LongPollKind;
 import dev.coracle.store.internal.model.LeaseState;
-import dev.coracle.store.internal.model.ReadEvaluator;
+import dev.coracle.store.internal.model.ReadAndConditionExecutor;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.RevisionHistory;
 import dev.coracle.store.internal.model.StoreRequestValidator;
@@ -96,13 +96,13 @@ public final class StoreQueryHandler {
         StoreRequestValidator.check(request);
         if (request instanceof Request.Read read) {
             return new StoreResponse.Ran(
-                    state.clusterId(), ReadEvaluator.bounded().read(state, read.txn()));
+                    state.clusterId(), ReadAndConditionExecutor.bounded().read(state, read.txn()));
         } else if (request instanceof Request.Page page) {
             return new StoreResponse.Ran(
-                    state.clusterId(), ReadEvaluator.paged().read(state, Op.all(page.get())));
+                    state.clusterId(), ReadAndConditionExecutor.paged().read(state, Op.all(page.get())));
         } else if (request instanceof Request.Inspect inspect) {
             LeaseState lease = state.lease(inspect.id());
-            List<ByteString> keys = inspect.withKeys() ? ReadEvaluator.bounded().keysOf(lease) : List.of();
+            List<ByteString> keys = inspect.withKeys() ? ReadAndConditionExecutor.bounded().keysOf(lease) : List.of();
             return new StoreResponse.OfLease(
                     state.clusterId(),
                     state.revision(),

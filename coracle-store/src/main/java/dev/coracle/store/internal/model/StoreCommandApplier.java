@@ -86,7 +86,7 @@ public final class StoreCommandApplier {
     }
 
     private StoreStateBuilder newDraft() {
-        return new StoreStateBuilder(state, entry.index(), ReadEvaluator.bounded());
+        return new StoreStateBuilder(state, entry.index(), ReadAndConditionExecutor.bounded());
     }
 
     private void commit(StoreStateBuilder draft) {

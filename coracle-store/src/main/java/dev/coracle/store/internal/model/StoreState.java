@@ -159,7 +159,7 @@ public record StoreState(
      */
     public Growth growthBy(Op.Txn txn) {
         StoreRequestValidator.check(new Request.Write(txn));
-        StoreStateBuilder draft = new StoreStateBuilder(this, 0, ReadEvaluator.bounded());
+        StoreStateBuilder draft = new StoreStateBuilder(this, 0, ReadAndConditionExecutor.bounded());
         var unused = draft.run(txn);
         if (draft.live().atMost() > live.atMost()) {
             return Growth.NET;

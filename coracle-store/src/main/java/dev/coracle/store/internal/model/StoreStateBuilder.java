@@ -21,7 +21,7 @@ import org.pcollections.TreePMap;
 final class StoreStateBuilder {
     private final StoreState before;
     private final long index;
-    private final ReadEvaluator reader;
+    private final ReadAndConditionExecutor reader;
     private final List<Event> events = new ArrayList<>(1);
     private final List<Long> timedLeases = new ArrayList<>(0);
     private Keyspace keys;
@@ -34,7 +34,7 @@ final class StoreStateBuilder {
      *
      * @param index the log index of the request
      */
-    StoreStateBuilder(StoreState before, long index, ReadEvaluator reader) {
+    StoreStateBuilder(StoreState before, long index, ReadAndConditionExecutor reader) {
         this.before = before;
         this.index = index;
         this.reader = reader;

@@ -35,7 +35,7 @@ public final class WatchEventPageReader {
         for (; revision <= history.newest() && revision - from.revision() < MAX_VISITS; revision++, skip = 0) {
             List<Event> events = scan.eventsAt(revision);
             for (; skip < events.size(); skip++) {
-                if (bytes > ReadEvaluator.PAGE_BYTES || ++visits > MAX_VISITS) {
+                if (bytes > ReadAndConditionExecutor.PAGE_BYTES || ++visits > MAX_VISITS) {
                     return new StoreResponse.Changes(page, new Request.Cursor(state.clusterId(), revision, skip));
                 }
                 Event event = events.get((int) skip);
@@ -43,8 +43,8 @@ public final class WatchEventPageReader {
                     Event shown = withPrevious ? history.visible(event) : event.withoutPrevious();
                     KeyValue previous = shown.previous();
                     page.add(shown);
-                    bytes += ReadEvaluator.replyBytes(shown.entry())
-                            + (previous == null ? 0 : ReadEvaluator.replyBytes(previous));
+                    bytes += ReadAndConditionExecutor.replyBytes(shown.entry())
+                            + (previous == null ? 0 : ReadAndConditionExecutor.replyBytes(previous));
                 }
             }
         }

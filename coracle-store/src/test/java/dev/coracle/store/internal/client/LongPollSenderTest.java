@@ -97,7 +97,7 @@ class LongPollSenderTest implements StoreConnection {
                 ? new CompletableFuture<>()
                 : lastTimeout.toSeconds() < 60
                         ? CompletableFuture.failedFuture(
-                                StoreFailures.retryable(RaftException.Kind.TIMED_OUT, "too late"))
+                                StoreExceptionFactory.retryable(RaftException.Kind.TIMED_OUT, "too late"))
                         : CompletableFuture.completedFuture(
                                 new StoreResponse.Changes(List.of(event), new Request.Cursor(0, 2, 0)));
         List<Event> heard = new ArrayList<>();

@@ -48,7 +48,7 @@ public final class Applying {
 
     public Result.Get get(Op.Get get) {
         return (Result.Get)
-                ReadEvaluator.bounded().read(state, Op.all(get)).results().get(0);
+                ReadAndConditionExecutor.bounded().read(state, Op.all(get)).results().get(0);
     }
 
     public List<String> keys(Op.Get get) {

@@ -32,7 +32,7 @@ class SortedReadTest {
                     .toList();
             Op.Get get = new Op.Get(
                     Span.all(), 0, limit, whole.sort(), whole.descending(), whole.content(), created, whole.modified());
-            ReadEvaluator reader = ReadEvaluator.bounded();
+            ReadAndConditionExecutor reader = ReadAndConditionExecutor.bounded();
 
             Result.Get result = reader.get(store.state.keys(), get, 0);
 

@@ -7,7 +7,7 @@ import dev.coracle.store.Span;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.store.Watch;
-import dev.coracle.store.internal.client.StoreFailures;
+import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.internal.base.Timing;
@@ -108,7 +108,7 @@ final class StallTrial {
             // With small heaps, the leader may already have compacted the events that the member has missed. In that
             // case, accept a watch that fails with COMPACTED in place of the event.
             var unused = watch.ended().whenComplete((ended, failure) -> {
-                if (hasSmallHeaps && failure != null && StoreFailures.is(StoreException.Kind.COMPACTED, failure)) {
+                if (hasSmallHeaps && failure != null && StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)) {
                     heard.complete(true);
                 }
             });

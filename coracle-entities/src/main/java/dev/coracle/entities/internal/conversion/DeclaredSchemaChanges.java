@@ -1,0 +1,169 @@
+package dev.coracle.entities.internal.conversion;
+
+import dev.coracle.Codec;
+import java.lang.reflect.RecordComponent;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an application has declared about the former schemas of an entity type. Immutable.
+ *
+ * @param annotations each adds one declaration to a type, if the declaration concerns that type
+ * @param formerTables maps a table's former name to its current name, or to the empty string if the table is dropped
+ * @param formerTasks maps a task type's former name to its current name, or to the empty string if the type is dropped
+ */
+public record DeclaredSchemaChanges(
+        List<Consumer<ValueType>> annotations,
+        Map<String, String> formerTables,
+        Map<String, String> formerTasks,
+        List<Migration> migrations) {
+    public static final DeclaredSchemaChanges NONE = new DeclaredSchemaChanges(List.of(), Map.of(), Map.of(), List.of());
+
+    /** A function that converts the values of a former class. */
+    public record Migration(Class<?> source, Class<?> target, Function<Object, ?> function) {}
+
+    /** Declares the former name of a record's field or of an enum constant. */
+    public DeclaredSchemaChanges renamedField(Class<?> owner, String formerName, String name) {
+        requireFormer(owner, formerName);
+        if (!namesOf(owner).contains(name)) {
+            throw new IllegalArgumentException(
+                    "name: \"" + name + "\" is not in " + owner.getSimpleName() + "; use one of " + namesOf(owner));
+        }
+        return with(type -> {
+            if (describes(type, owner)) {
+                addFormerName(type, name, formerName);
+            }
+        });
+    }
+
+    public DeclaredSchemaChanges droppedField(Class<?> owner, String name) {
+        if (!owner.isRecord()) {
+            throw new IllegalArgumentException(
+                    "record: " + owner.getSimpleName() + " must be a record. To remove an enum constant, use migrate");
+        }
+        requireFormer(owner, name);
+        return with(type -> {
+            if (describes(type, owner)) {
+                type.droppedFields.add(name);
+            }
+        });
+    }
+
+    /** Declares the former simple name of a class that a sealed interface permits. */
+    public DeclaredSchemaChanges renamedClass(Class<?> permitted, String formerName) {
+        Objects.requireNonNull(formerName, "formerName");
+        return with(type -> {
+            ValueType.Field field = type.kind.equals(ValueType.SEALED) ? type.field(permitted.getSimpleName()) : null;
+            if (field != null && describes(field.type(), permitted)) {
+                if (type.field(formerName) != null) {
+                    throw stillInUse(formerName, type.name);
+                }
+                addFormerName(type, field.name(), formerName);
+            }
+        });
+    }
+
+    /** Declares the former name of a table. If {@code name} is empty, the table is dropped. */
+    public DeclaredSchemaChanges formerTable(String formerName, String name) {
+        Map<String, String> all = new TreeMap<>(formerTables);
+        all.put(formerName, name);
+        return new DeclaredSchemaChanges(annotations, all, formerTasks, migrations);
+    }
+
+    /** Declares the former name of a task type. If {@code name} is empty, the type's tasks are dropped. */
+    public DeclaredSchemaChanges formerTask(String formerName, String name) {
+        Map<String, String> all = new TreeMap<>(formerTasks);
+        all.put(formerName, name);
+        return new DeclaredSchemaChanges(annotations, formerTables, all, migrations);
+    }
+
+    public DeclaredSchemaChanges migration(Migration migration) {
+        ValueType source = NONE.typeOf(Codec.ofType(migration.source));
+        ValueType target = NONE.typeOf(Codec.ofType(migration.target));
+        if (source.hasSameStructure(target)) {
+            throw new IllegalArgumentException(
+                    "migrate: " + source.name + " and " + target.name
+                            + " have the same fields, so their values cannot be told apart; rename the field whose meaning changes");
+        }
+        return new DeclaredSchemaChanges(annotations, formerTables, formerTasks, append(migrations, migration))
+                .with(type -> {
+                    if (!source.isScalar() && type.name.equals(target.name) && type.hasSameStructure(target)) {
+                        type.migratedFrom.add(source.signature());
+                    }
+                });
+    }
+
+    /** Returns the type of a codec's values, with these declarations added. */
+    public ValueType typeOf(Codec.Shaped<?> codec) {
+        ValueType root = SchemaSerializer.decode(codec.shape());
+        SchemaSerializer.indexesOf(root).keySet().forEach(type -> annotations.forEach(each -> each.accept(type)));
+        return root;
+    }
+
+    /** Returns the declared migrations, ready to be applied. */
+    public List<ValueMigration> resolveMigrations() {
+        return migrations.stream()
+                .map(migration -> {
+                    Codec.Shaped<@Nullable Object> source = Codec.ofType(migration.source);
+                    Codec.Shaped<@Nullable Object> target = Codec.ofType(migration.target);
+                    return new ValueMigration(
+                            ValueSchema.of(typeOf(source)),
+                            source,
+                            ValueSchema.of(typeOf(target)),
+                            target,
+                            migration.function);
+                })
+                .toList();
+    }
+
+    private DeclaredSchemaChanges with(Consumer<ValueType> annotation) {
+        return new DeclaredSchemaChanges(append(annotations, annotation), formerTables, formerTasks, migrations);
+    }
+
+    private static void addFormerName(ValueType type, String name, String formerName) {
+        type.fields.replaceAll(field -> field.name().equals(name)
+                ? new ValueType.Field(name, field.type(), append(field.formerNames(), formerName), false)
+                : field);
+    }
+
+    private static boolean describes(ValueType type, Class<?> recordOrEnum) {
+        return type.name.equals(recordOrEnum.getSimpleName())
+                && type.fieldNames().equals(namesOf(recordOrEnum));
+    }
+
+    private static List<String> namesOf(Class<?> type) {
+        if (type.isEnum()) {
+            return Stream.of(type.getEnumConstants())
+                    .map(constant -> ((Enum<?>) constant).name())
+                    .toList();
+        }
+        if (!type.isRecord()) {
+            throw new IllegalArgumentException(type.getSimpleName() + " must be a record or an enum");
+        }
+        return Stream.of(type.getRecordComponents())
+                .map(RecordComponent::getName)
+                .toList();
+    }
+
+    private static void requireFormer(Class<?> owner, String name) {
+        if (namesOf(owner).contains(Objects.requireNonNull(name, "formerName"))) {
+            throw stillInUse(name, owner.getSimpleName());
+        }
+    }
+
+    /** Returns the exception for a name that is declared as former, but still exists. */
+    public static IllegalArgumentException stillInUse(String formerName, String owner) {
+        return new IllegalArgumentException("formerName: \"" + formerName + "\" is still in " + owner
+                + ". A name can be reused only after `coracle entities migrate`, once its declaration is deleted");
+    }
+
+    private static <T> List<T> append(List<T> list, T element) {
+        return Stream.concat(list.stream(), Stream.of(element)).toList();
+    }
+}

@@ -1,0 +1,143 @@
+package dev.coracle.entities.internal.conversion;
+
+import dev.coracle.Codec;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.zip.CRC32C;
+
+/**
+ * Encodes and decodes graphs of {@link ValueType}s. The format extends that of {@code Codec.Shaped.shape}, so this class
+ * also reads the schemas of earlier releases: a version byte, a CRC-32C of the remaining bytes, and a {@link Graph}.
+ */
+public final class SchemaSerializer {
+    private static final Codec<Graph> CODEC = Codec.records(Graph.class);
+    private static final byte VERSION = 1;
+    private static final int HEADER_BYTES = 1 + Integer.BYTES;
+    private static final int MAX_DEPTH = 500;
+    private static final String REMOVED = "-";
+
+    private record Graph(List<Edge> roots, List<Node> nodes) {}
+
+    private record Node(
+            String kind, String name, List<Edge> fields, List<String> droppedFields, List<List<String>> migratedFrom) {}
+
+    private record Edge(String name, int node, List<String> formerNames) {}
+
+    private SchemaSerializer() {}
+
+    /** Encodes a type together with the application's declarations. */
+    static byte[] encode(ValueType type) {
+        return encode(type, true);
+    }
+
+    /** Encodes a type as {@code Codec.Shaped.shape} would. */
+    static byte[] encodeShape(ValueType type) {
+        return encode(type, false);
+    }
+
+    private static byte[] encode(ValueType root, boolean withDeclarations) {
+        Map<ValueType, Integer> indexes = indexesOf(root);
+        Node[] nodes = new Node[indexes.size()];
+        indexes.forEach((type, index) -> nodes[index] = new Node(
+                type.kind,
+                type.name,
+                type.fields.stream()
+                        .map(field -> new Edge(
+                                withDeclarations && field.isRemoved() ? REMOVED + field.name() : field.name(),
+                                indexes.getOrDefault(field.type(), 0),
+                                withDeclarations ? field.formerNames() : List.of()))
+                        .toList(),
+                withDeclarations ? type.droppedFields : List.of(),
+                withDeclarations ? type.migratedFrom : List.of()));
+        byte[] body = CODEC.encode(new Graph(List.of(new Edge("results", 0, List.of())), List.of(nodes)));
+        return ByteBuffer.allocate(HEADER_BYTES + body.length)
+                .put(VERSION)
+                .putInt(checksum(body))
+                .put(body)
+                .array();
+    }
+
+    /** Numbers the types that are reachable from a root, in depth-first order. */
+    static Map<ValueType, Integer> indexesOf(ValueType root) {
+        Map<ValueType, Integer> indexes = new LinkedHashMap<>();
+        addIndexes(root, indexes, new ArrayList<>());
+        return indexes;
+    }
+
+    /** Also rejects the graphs that no Java type has, and that would overflow the stack of a conversion. */
+    private static void addIndexes(ValueType type, Map<ValueType, Integer> indexes, List<ValueType> path) {
+        int repeated = path.indexOf(type);
+        if (path.size() > MAX_DEPTH
+                || (repeated >= 0
+                        && path.subList(repeated, path.size()).stream().allMatch(ValueType::isContainer))) {
+            throw new IllegalArgumentException("the schema's types are nested more than " + MAX_DEPTH + " levels deep");
+        }
+        if (indexes.putIfAbsent(type, indexes.size()) == null) {
+            path.add(type);
+            for (ValueType.Field field : type.fields) {
+                addIndexes(field.type(), indexes, path);
+            }
+            path.remove(path.size() - 1);
+        }
+    }
+
+    /**
+     * Decodes a schema, and returns its root types as fields.
+     *
+     * @throws IllegalArgumentException if the bytes are corrupt
+     */
+    public static List<ValueType.Field> decodeRoots(byte[] bytes) {
+        byte[] body = Arrays.copyOfRange(bytes, Math.min(HEADER_BYTES, bytes.length), bytes.length);
+        if (body.length == 0 || bytes[0] != VERSION || ByteBuffer.wrap(bytes).getInt(1) != checksum(body)) {
+            throw new IllegalArgumentException("the schema is corrupt, or was written by a later release");
+        }
+        try {
+            Graph graph = CODEC.decode(body);
+            List<ValueType> types = graph.nodes.stream()
+                    .map(node -> new ValueType(Objects.requireNonNull(node.kind), Objects.requireNonNull(node.name)))
+                    .toList();
+            for (int i = 0; i < types.size(); i++) {
+                Node node = graph.nodes.get(i);
+                types.get(i).fields.addAll(fieldsOf(node.fields, types));
+                types.get(i).droppedFields.addAll(List.copyOf(node.droppedFields));
+                node.migratedFrom.stream().map(List::copyOf).forEach(types.get(i).migratedFrom::add);
+            }
+            return fieldsOf(graph.roots, types);
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException("the schema is corrupt: " + e, e);
+        }
+    }
+
+    /** Decodes the schema of a single type. */
+    static ValueType decode(byte[] bytes) {
+        List<ValueType.Field> roots = decodeRoots(bytes);
+        if (roots.size() != 1) {
+            throw new IllegalArgumentException("the schema has " + roots.size() + " root types instead of one");
+        }
+        return roots.get(0).type();
+    }
+
+    private static List<ValueType.Field> fieldsOf(List<Edge> edges, List<ValueType> types) {
+        List<ValueType.Field> fields = new ArrayList<>();
+        for (Edge edge : edges) {
+            boolean isRemoved = edge.name.startsWith(REMOVED);
+            fields.add(new ValueType.Field(
+                    edge.name.substring(isRemoved ? REMOVED.length() : 0),
+                    types.get(edge.node),
+                    List.copyOf(edge.formerNames),
+                    isRemoved));
+        }
+        return fields;
+    }
+
+    private static int checksum(byte[] bytes) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes);
+        return (int) checksum.getValue();
+    }
+}

@@ -1,0 +1,99 @@
+package dev.coracle.entities.internal.format;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * An encoded state, row, command or result, optionally preceded by a tag that identifies the value's schema.
+ *
+ * <p>A tag is the byte 0, the tag's kind, and the schema's ID in eight bytes. An inline tag continues with the length of
+ * the schema in four bytes, and the schema itself. An untagged value begins with 0 only if it is {@code null}, and then
+ * has no further bytes. Releases before level 9 therefore reject a tagged value, and never misread it.
+ */
+public record SchemaTaggedValue(byte[] bytes) {
+    /** The format level from which stored values and messages have tags. */
+    public static final int LEVEL = 9;
+
+    /** The size of a tag that has only the ID. */
+    public static final int ID_TAG_BYTES = 2 + Long.BYTES;
+
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle INTS = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+
+    private static final byte BY_ID = 1;
+    private static final byte INLINE = 2;
+    private static final int SCHEMA_START = ID_TAG_BYTES + Integer.BYTES;
+
+    /** Tags a value that stays in a shard that has recorded the schema. */
+    public static byte[] byId(long schemaId, byte[] value) {
+        return tagged(BY_ID, schemaId, ID_TAG_BYTES, value);
+    }
+
+    /** Tags a value whose reader may not know the schema. */
+    public static byte[] inline(long schemaId, byte[] schema, byte[] value) {
+        byte[] bytes = tagged(INLINE, schemaId, SCHEMA_START + schema.length, value);
+        INTS.set(bytes, ID_TAG_BYTES, schema.length);
+        System.arraycopy(schema, 0, bytes, SCHEMA_START, schema.length);
+        return bytes;
+    }
+
+    private static byte[] tagged(byte kind, long schemaId, int tagBytes, byte[] value) {
+        byte[] bytes = new byte[tagBytes + value.length];
+        bytes[1] = kind;
+        LONGS.set(bytes, 2, schemaId);
+        System.arraycopy(value, 0, bytes, tagBytes, value.length);
+        return bytes;
+    }
+
+    /** Returns true if the value has a well-formed tag. Decoding rejects a value whose tag is malformed. */
+    public boolean isTagged() {
+        return tagBytes() > 0;
+    }
+
+    public boolean isInline() {
+        return tagBytes() > ID_TAG_BYTES;
+    }
+
+    /** Returns the ID of the value's schema, or 0 if the value has no tag. */
+    public long schemaId() {
+        return isTagged() ? (long) LONGS.get(bytes, 2) : 0;
+    }
+
+    /** Returns the encoded schema of a value that has an inline tag. */
+    public byte[] schema() {
+        return Arrays.copyOfRange(bytes, SCHEMA_START, tagBytes());
+    }
+
+    /** Returns the value without its tag. */
+    public byte[] value() {
+        int start = tagBytes();
+        return start == 0 ? bytes : Arrays.copyOfRange(bytes, start, bytes.length);
+    }
+
+    /**
+     * Returns the simple class name of a request, or the empty string if the name exceeds 126 bytes or is corrupt. The name
+     * is read directly from the start of the encoding, because decoding the request would run the application's
+     * constructors.
+     */
+    public String className() {
+        int start = tagBytes();
+        return start < bytes.length && bytes[start] > 0 && bytes[start] <= bytes.length - start
+                ? new String(bytes, start + 1, bytes[start] - 1, StandardCharsets.UTF_8)
+                : "";
+    }
+
+    /** Returns the size of the tag, or 0 if the value has no tag. */
+    public int tagBytes() {
+        if (bytes.length <= ID_TAG_BYTES || bytes[0] != 0) {
+            return 0;
+        }
+        if (bytes[1] != INLINE || bytes.length <= SCHEMA_START) {
+            return bytes[1] == BY_ID ? ID_TAG_BYTES : 0;
+        }
+        int length = (int) INTS.get(bytes, ID_TAG_BYTES);
+        return length > 0 && length < bytes.length - SCHEMA_START ? SCHEMA_START + length : 0;
+    }
+}

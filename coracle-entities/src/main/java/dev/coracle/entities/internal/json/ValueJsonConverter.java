@@ -1,0 +1,206 @@
+package dev.coracle.entities.internal.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import dev.coracle.entities.internal.conversion.ValueType;
+import dev.coracle.entities.internal.format.EntityStringValidator;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts between JSON and values in the representation of {@code Codec.ofShape}.
+ *
+ * @param requiresPrimitives whether a missing field of a primitive type is an error, instead of having its default value
+ */
+record ValueJsonConverter(boolean requiresPrimitives) {
+    static void write(ValueType type, @Nullable Object value, JsonGenerator out) throws IOException {
+        if (value == null) {
+            out.writeNull();
+        } else if (value instanceof Map.Entry<?, ?> permitted) {
+            out.writeStartObject();
+            out.writeFieldName((String) permitted.getKey());
+            write(permitted(type, permitted.getKey()), permitted.getValue(), out);
+            out.writeEndObject();
+        } else if (value instanceof List<?> parts) {
+            writeParts(type, parts, out);
+        } else if (value instanceof Boolean truth) {
+            out.writeBoolean(truth);
+        } else if (value instanceof Number number
+                && (!(value instanceof Double || value instanceof Float) || Double.isFinite(number.doubleValue()))) {
+            out.writeNumber(value.toString());
+        } else {
+            out.writeString(ScalarTextConverter.print(value));
+        }
+    }
+
+    private static void writeParts(ValueType type, List<?> parts, JsonGenerator out) throws IOException {
+        boolean isMap = type.kind.equals("Map");
+        if (isUnwrapped(type)) {
+            write(typeAt(type, 0), parts.isEmpty() ? null : parts.get(0), out);
+        } else if (type.kind.equals(ValueType.RECORD) || (isMap && hasTextKeys(type, parts))) {
+            out.writeStartObject();
+            for (int i = 0; i < parts.size(); i++) {
+                out.writeFieldName(
+                        isMap
+                                ? ScalarTextConverter.print(parts.get(i++))
+                                : type.fields.get(i).name());
+                write(typeAt(type, i), parts.get(i), out);
+            }
+            out.writeEndObject();
+        } else {
+            out.writeStartArray();
+            for (int i = 0; i < parts.size(); i++) {
+                if (isMap) {
+                    out.writeStartArray();
+                    write(typeAt(type, i), parts.get(i++), out);
+                }
+                write(typeAt(type, i), parts.get(i), out);
+                if (isMap) {
+                    out.writeEndArray();
+                }
+            }
+            out.writeEndArray();
+        }
+    }
+
+    /** Returns true for an optional that is written as its content or null. An optional of an optional is an array. */
+    private static boolean isUnwrapped(ValueType type) {
+        return type.kind.equals(ValueType.OPTIONAL) && !typeAt(type, 0).kind.equals(ValueType.OPTIONAL);
+    }
+
+    private static boolean hasTextKeys(ValueType map, List<?> parts) {
+        ValueType keys = typeAt(map, 0);
+        return (keys.isScalar() || keys.kind.equals(ValueType.ENUM))
+                && !keys.kind.equals("byte[]")
+                && IntStream.range(0, parts.size() / 2).allMatch(entry -> parts.get(2 * entry) != null);
+    }
+
+    private static ValueType typeAt(ValueType type, int index) {
+        return type.fields.get(index % type.fields.size()).type();
+    }
+
+    /**
+     * Converts a value that {@link JsonInput} has read.
+     *
+     * @param step the value's name in its parent, such as {@code .cents} or {@code [3]}
+     * @throws IllegalArgumentException with a message that begins with the path from {@code step} to the invalid value
+     */
+    @Nullable
+    Object read(String step, ValueType type, @Nullable Object json) {
+        try {
+            return read(type, json);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(step + e.getMessage());
+        }
+    }
+
+    private @Nullable Object read(ValueType type, @Nullable Object json) {
+        if (json == null && !type.isPrimitive()) {
+            return type.kind.equals(ValueType.OPTIONAL) ? List.of() : null;
+        } else if (isUnwrapped(type)) {
+            return Collections.singletonList(read(typeAt(type, 0), json));
+        } else if (type.isContainer()) {
+            return readElements(type, json);
+        } else if (type.kind.equals(ValueType.RECORD)) {
+            return readRecord(type, json);
+        } else if (type.kind.equals(ValueType.ENUM)) {
+            permitted(type, json);
+            return json;
+        } else if (type.kind.equals(ValueType.SEALED)) {
+            if (!(json instanceof Map<?, ?> object) || object.size() != 1) {
+                throw invalid(json, "an object whose only field is one of " + type.fieldNames());
+            }
+            Object name = object.keySet().iterator().next();
+            Object content = read("." + name, permitted(type, name), object.get(name));
+            if (content == null) {
+                throw new IllegalArgumentException("." + name + ": must not be null");
+            }
+            return Map.entry(name, content);
+        }
+        try {
+            if (json != null && !(json instanceof Map) && !(json instanceof List)) {
+                return ScalarTextConverter.parse(type.name, json.toString());
+            }
+        } catch (RuntimeException e) {
+            // The parsers' own messages do not tell what is expected.
+        }
+        throw invalid(json, ScalarTextConverter.expectation(type.name));
+    }
+
+    private List<@Nullable Object> readRecord(ValueType type, @Nullable Object json) {
+        if (!(json instanceof Map<?, ?> object)) {
+            throw invalid(json, "an object with the fields " + type.fieldNames());
+        }
+        requireKnownFields(".", type, object);
+        List<@Nullable Object> values = new ArrayList<>();
+        for (ValueType.Field field : type.fields) {
+            if (object.containsKey(field.name())) {
+                values.add(read("." + field.name(), field.type(), object.get(field.name())));
+            } else if (requiresPrimitives && field.type().isPrimitive()) {
+                throw new IllegalArgumentException(
+                        "." + field.name() + ": is missing, and must be " + ScalarTextConverter.expectation(field.type().name));
+            } else {
+                values.add(field.type().defaultValue());
+            }
+        }
+        return values;
+    }
+
+    static void requireKnownFields(String prefix, ValueType type, Map<?, ?> object) {
+        for (Object name : object.keySet()) {
+            if (type.field((String) name) == null) {
+                throw new IllegalArgumentException(prefix + EntityStringValidator.shortened((String) name, 100)
+                        + ": is not a known field; use one of " + type.fieldNames());
+            }
+        }
+    }
+
+    private List<@Nullable Object> readElements(ValueType type, @Nullable Object json) {
+        boolean isMap = type.kind.equals("Map");
+        List<@Nullable Object> values = new ArrayList<>();
+        if (isMap && json instanceof Map<?, ?> object) {
+            object.forEach((key, value) -> {
+                values.add(read("." + key, typeAt(type, 0), key));
+                values.add(read("." + key, typeAt(type, 1), value));
+            });
+        } else if (json instanceof List<?> elements) {
+            for (int i = 0; i < elements.size(); i++) {
+                String step = "[" + i + "]";
+                if (!isMap) {
+                    values.add(read(step, typeAt(type, 0), elements.get(i)));
+                } else if (elements.get(i) instanceof List<?> pair && pair.size() == 2) {
+                    values.add(read(step + "[0]", typeAt(type, 0), pair.get(0)));
+                    values.add(read(step + "[1]", typeAt(type, 1), pair.get(1)));
+                } else {
+                    throw new IllegalArgumentException(step + ": must be an array of a key and a value");
+                }
+            }
+        } else {
+            throw invalid(json, isMap ? "an object" : "an array");
+        }
+        return values;
+    }
+
+    private static ValueType permitted(ValueType choice, @Nullable Object name) {
+        ValueType.Field field = name instanceof String text ? choice.field(text) : null;
+        if (field == null) {
+            throw invalid(name, "one of " + choice.fieldNames());
+        }
+        return field.type();
+    }
+
+    private static IllegalArgumentException invalid(@Nullable Object json, String expectation) {
+        String actual = json instanceof Map
+                ? "an object"
+                : json instanceof List
+                        ? "an array"
+                        : json instanceof String text
+                                ? EntityStringValidator.quoted(text)
+                                : EntityStringValidator.shortened(String.valueOf(json), 64);
+        return new IllegalArgumentException(": is " + actual + ", but must be " + expectation);
+    }
+}

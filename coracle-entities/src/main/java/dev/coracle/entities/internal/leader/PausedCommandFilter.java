@@ -1,0 +1,65 @@
+package dev.coracle.entities.internal.leader;
+
+import dev.coracle.entities.EntityAdmin;
+import dev.coracle.entities.internal.format.ShardCountersAndCursors.Suspicion;
+import dev.coracle.entities.internal.schema.SchemaVersion;
+import dev.coracle.entities.internal.work.UncommittedBatchState;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The command classes whose timers and messages are paused during one batch. A pause or a resume takes effect in the
+ * next batch.
+ */
+final class PausedCommandFilter {
+    /**
+     * The names of the paused command classes. They include the classes that are paused in this shard, and the classes
+     * that another shard on this host has paused automatically.
+     */
+    final Set<String> names;
+
+    private final UncommittedBatchState batch;
+    private final SchemaVersion version;
+
+    PausedCommandFilter(UncommittedBatchState batch, Set<String> pausedElsewhere, SchemaVersion version) {
+        this.version = version;
+        this.batch = batch;
+        batch.suspicions.removeIf(suspicion -> !suspicion.isPause());
+        batch.suspicions.replaceAll(pause ->
+                new Suspicion(version.currentName(pause.commandClass()), pause.endedLeaders(), pause.timeMillis()));
+        names = new TreeSet<>(pausedElsewhere);
+        names.addAll(inThisShard());
+    }
+
+    List<String> inThisShard() {
+        return batch.suspicions.stream().map(Suspicion::commandClass).toList();
+    }
+
+    /**
+     * Returns whether a timer or message must not run because its command class is paused. An explicit retry by an
+     * operator overrides the pause.
+     */
+    boolean includes(PendingTimerOrMessage job) {
+        return !names.isEmpty()
+                && !job.isForced()
+                && (names.contains(EntityAdmin.ALL_CLASSES) || names.contains(version.currentName(job.commandClass())));
+    }
+
+    void pause(String commandClass, int cause) {
+        if (cause == Suspicion.PAUSED_BY_OPERATOR || !inThisShard().contains(commandClass)) {
+            batch.suspicions.removeIf(pause -> pause.commandClass().equals(commandClass));
+            batch.suspicions.add(new Suspicion(commandClass, cause, batch.nowMillis));
+        }
+    }
+
+    void resume(String commandClass) {
+        batch.suspicions.removeIf(pause -> commandClass.equals(EntityAdmin.ALL_CLASSES)
+                || pause.commandClass().equals(commandClass));
+    }
+
+    void endAutomaticPause(String commandClass) {
+        batch.suspicions.removeIf(
+                pause -> pause.isAutomaticPause() && pause.commandClass().equals(commandClass));
+    }
+}

@@ -1,0 +1,103 @@
+package dev.coracle.entities.internal.shard;
+
+import dev.coracle.entities.internal.format.Batch;
+import dev.coracle.entities.internal.format.ShardRequest;
+import dev.coracle.entities.internal.format.ShardResponse;
+import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
+import dev.coracle.entities.internal.rows.RowStore;
+import dev.coracle.entities.internal.schema.EntitySchema;
+import dev.coracle.node.StorageException;
+import dev.coracle.rocksdb.RocksDbStateMachine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.TablePropertiesCollectorFactory;
+
+/** An entity shard that stores its rows in RocksDB. */
+final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse> implements ShardStateMachine {
+    private final ShardState state;
+    private final RocksRangeScanner scanner = new RocksRangeScanner();
+
+    RocksDbShard(EntitySchema<?> schema, String group, CrossShardPoisonJobTracker neighbours) {
+        state = new ShardState(schema, group, new DiskRows(), neighbours);
+    }
+
+    @Override
+    public ShardState state() {
+        return state;
+    }
+
+    @Override
+    protected void configure(Options options) {
+        // Add a Bloom filter to the write buffer, since most lookups of idempotency keys and timers find nothing.
+        options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
+        // Compact long runs of tombstones even without scans. Otherwise a follower's first scan as leader would be
+        // slow.
+        try (var compactor = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(50_000, 25_000, 0)) {
+            options.setTablePropertiesCollectorFactory(List.of(compactor));
+        }
+    }
+
+    @Override
+    public synchronized void open(Path directory) throws IOException, StorageException {
+        super.open(directory);
+        try {
+            state.load();
+        } catch (RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    @Override
+    public void close() {
+        state.close();
+        super.close();
+    }
+
+    private final class DiskRows implements RowStore {
+        @Override
+        public byte @Nullable [] get(byte[] key) {
+            return RocksDbShard.this.get(key);
+        }
+
+        /**
+         * Scans a range of keys, and writes a range deletion for each part that the scan reports as empty. The scan
+         * holds the shard's lock, so that the database cannot be closed and no row can be written into such a part
+         * before the deletion.
+         */
+        @Override
+        public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {
+            synchronized (RocksDbShard.this) {
+                try {
+                    for (RocksRangeScanner.Range empty : scanner.scan(db(), from, end, descending, visitor)) {
+                        RocksDbShard.this.write(batch -> batch.deleteRange(empty.from(), empty.end()));
+                    }
+                } catch (RocksDBException e) {
+                    throw new StorageFailedException(
+                            "RocksDB cannot read " + db().getName() + " (" + e.getMessage()
+                                    + "). Check the disk, then restart or repair this replica",
+                            new IOException(e));
+                }
+            }
+        }
+
+        @Override
+        public void write(List<Batch.Write> writes) {
+            RocksDbShard.this.write(batch -> {
+                for (Batch.Write write : writes) {
+                    byte[] value = write.value();
+                    if (value == null) {
+                        batch.delete(write.key());
+                    } else {
+                        batch.put(write.key(), value);
+                    }
+                }
+            });
+        }
+    }
+}

@@ -1,0 +1,154 @@
+package dev.coracle.internal.backup;
+
+import dev.coracle.StartException;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.ImmutableGroupProperties;
+import dev.coracle.internal.directory.MembershipLogReplayer;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.CoracleLogFormat;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.node.LogStore;
+import dev.coracle.node.StorageException;
+import dev.coracle.raft.Bytes;
+import dev.coracle.raft.Check;
+import dev.coracle.raft.ConfChangeSingle;
+import dev.coracle.raft.ConfChangeTransition;
+import dev.coracle.raft.ConfChangeType;
+import dev.coracle.raft.ConfChangeV2;
+import dev.coracle.raft.ConfState;
+import dev.coracle.raft.Entry;
+import dev.coracle.raft.EntryId;
+import dev.coracle.raft.EntryType;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Writes the initial log of a hosted group that is restored from a backup or recovered after losing its majority. The
+ * group restarts with a single replica as its only member.
+ *
+ * @param id the member ID of that replica
+ * @param log receives the entries, and must append each one as committed
+ */
+public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
+    private static final long READ_BYTES = 1 << 20;
+
+    /**
+     * The amount added to the old cluster's last known term, in case that cluster held further elections. The margin is
+     * small so that terms do not run far ahead of the time in milliseconds. A later restore may not know the latest
+     * term, and then relies on the time being greater.
+     */
+    private static final long TERM_MARGIN = 100;
+
+    /**
+     * Returns the first term of a restored or recovered cluster, which is at least the current time in milliseconds.
+     * This exceeds any unknown terms of the old cluster, which cannot have held an election every millisecond.
+     */
+    public static long firstTerm(long knownTerm, long nowMillis) {
+        return Math.max(knownTerm + TERM_MARGIN, nowMillis);
+    }
+
+    /**
+     * Copies the snapshot and the log entries from a group's backup to the restored replica.
+     *
+     * @throws StartException if the backup does not match the group's type
+     */
+    public RestoredLogSummary fill(
+            GroupBackupFormat.Reader reader,
+            String group,
+            ImmutableGroupProperties traits,
+            RestoredLogSummary.Snapshots snapshots)
+            throws IOException, StartException, StorageException {
+        RestoredLogSummary restored = RestoredLogSummary.fill(reader, id, this::alone, snapshots, log);
+        String kind = reader.head().kind();
+        if (!ApplicationKindCompatibility.match(traits.kind(), kind)) {
+            throw HostBackupRestorer.refused("\"" + group + "\": the backup is of "
+                    + ApplicationKindCompatibility.describe(kind) + ", but the type \"" + traits.type() + "\" runs "
+                    + ApplicationKindCompatibility.describe(traits.kind()));
+        }
+        if (restored.required().onDisk() && !traits.onDisk()) {
+            throw HostBackupRestorer.refused(
+                    "\"" + group + "\": the backup is of a state machine on disk, but that of the type \""
+                            + traits.type() + "\" is on the heap");
+        }
+        return restored;
+    }
+
+    /**
+     * Returns a member table that lists only this replica, and no removed members. The restored cluster reuses the IDs
+     * of old members, and could never add an ID that was still listed as removed.
+     */
+    private MemberTable alone(MemberTable old) {
+        MemberTable empty = new MemberTable(MemberIds.byId(), MemberIds.sorted(List.of()), 1, old.required());
+        return empty.withConfiguration(ConfState.ofVoters(id), MemberIds.byId());
+    }
+
+    /**
+     * Appends the entries that start the new cluster's first term, with this replica as the only voter. Returns the ID
+     * of the last entry.
+     */
+    public EntryId found(EntryId last, long lowestTerm, Bytes details, CompatibilityVersion required)
+            throws IOException, StorageException {
+        long term = firstTerm(last.term(), lowestTerm);
+        log.accept(change(term, last.index() + 1, ConfChangeType.ADD_NODE, id, details));
+        log.accept(new Entry(
+                term, last.index() + 2, EntryType.NORMAL, new EntryEnvelope.RequireVersion(required).encode()));
+        return new EntryId(term, last.index() + 2);
+    }
+
+    /**
+     * Appends an entry that lets a restored group publish its events without waiting for an operator. Does nothing if
+     * the group uses no events, messages or timers.
+     */
+    public void release(RestoredLogSummary restored, EntryId last, long clusterId)
+            throws IOException, StorageException {
+        if (restored.required().covers(CompatibilityVersion.EFFECTS)) {
+            log.accept(new Entry(
+                    last.term(),
+                    last.index() + 1,
+                    EntryType.NORMAL,
+                    new OutboxAndTimerLogEntry.Release(clusterId).encode()));
+        }
+    }
+
+    /**
+     * Returns the log entries that make a surviving replica the only member of its group. The entries are to be
+     * appended to the replica's log. All existing entries of that log are treated as committed.
+     */
+    public static List<Entry> ofRecovery(long id, long term, LogStore log) throws StorageException {
+        LogStore.Recovered found = log.recover(0);
+        MembershipLogReplayer members = new MembershipLogReplayer(
+                found.snapshot(), ConfState.EMPTY, CoracleLogFormat.INSTANCE.changes(), warning -> {});
+        for (long next = found.snapshot().index() + 1; next <= found.lastIndex(); ) {
+            List<Entry> read = log.read(0, next, found.lastIndex() + 1, READ_BYTES);
+            Check.that(!read.isEmpty(), "entry %d is missing", next);
+            read.forEach(members::apply);
+            next += read.size();
+        }
+        List<Entry> entries = new ArrayList<>();
+        entries.add(change(term, found.lastIndex() + 1, ConfChangeType.ADD_NODE, id, Bytes.EMPTY));
+        Stream.concat(members.state().voters().stream(), members.state().learners().stream())
+                .filter(former -> former != id)
+                .forEach(former -> entries.add(change(
+                        term,
+                        found.lastIndex() + 1 + entries.size(),
+                        ConfChangeType.REMOVE_NODE,
+                        former,
+                        Bytes.EMPTY)));
+        return entries;
+    }
+
+    private static Entry change(long term, long index, ConfChangeType type, long member, Bytes details) {
+        ConfChangeV2 change =
+                new ConfChangeV2(ConfChangeTransition.AUTO, List.of(new ConfChangeSingle(type, member)), details);
+        return new Entry(
+                term,
+                index,
+                EntryType.CONF_CHANGE_V2,
+                CoracleLogFormat.INSTANCE.changes().encode(change));
+    }
+}

@@ -1,0 +1,103 @@
+package dev.coracle.internal.base;
+
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Fixed phrases in error messages, which the receiving process searches for in order to recognize why a request was
+ * refused. Released versions match these exact phrases, so the phrases are part of the wire format and must never
+ * change. The rest of an error message may change.
+ */
+public enum ProtocolErrorPhrase {
+    /**
+     * The receiver cannot decode a call. If the call is well-formed, this means that the receiver's version does not
+     * support the RPC type.
+     */
+    UNREADABLE_CALL("request of kind %s: "),
+
+    /**
+     * The caller's certificate lacks the member role. An older release also sends this phrase in response to an unknown
+     * RPC type, because it assumes that unknown types are reserved for members.
+     */
+    NOT_A_MEMBERS_CERTIFICATE("the certificate is not that of a member"),
+
+    /**
+     * The sender is not a member of the cluster. This phrase must be at the end of the error message, because earlier
+     * releases look for it there.
+     */
+    NO_MEMBER("%s is no member"),
+
+    /** A learner's promotion is delayed until other, lagging members respond. */
+    WAITS_FOR_OTHERS("no voter is added meanwhile"),
+
+    /** A joining host may not take over the address of a host without which some groups would lose their majority. */
+    FORMER_HOST_NEEDED("without it these groups would lose their majority"),
+
+    /**
+     * A leader of release 86047c16 has refused a member, because the leader believes that one of the two keeps its
+     * state machine on disk and the other on the heap. The belief can be wrong, because that release assumes that every
+     * member with a format level above 3 has a disk-based state machine.
+     */
+    MACHINE_ON_HEAP("has its state machine on the heap"),
+
+    MACHINE_ON_DISK("(a DiskStateMachine)"),
+
+    /** The receiver's cluster is of a different kind than the caller expects. */
+    OTHER_KIND("the cluster at this address runs %s"),
+
+    /**
+     * A query has thrown an exception, or has hung or crashed its member. The store's clients expect this phrase at the
+     * start of the message.
+     */
+    HARMFUL_QUERY("the query ");
+
+    private static final Pattern CLUSTER_ID = Pattern.compile("cluster: it is (\\d+) here");
+    private static final Pattern CLUSTER_NAME =
+            Pattern.compile("is not that of this cluster, \"(.+)\"$", Pattern.DOTALL);
+
+    private final String template;
+
+    ProtocolErrorPhrase(String template) {
+        this.template = template;
+    }
+
+    public String words() {
+        return template;
+    }
+
+    /** Returns this refusal's phrase with the given subject filled in. */
+    public String words(Object subject) {
+        return template.replace("%s", subject.toString());
+    }
+
+    public boolean isIn(String text) {
+        return text.contains(template);
+    }
+
+    public boolean isIn(String text, Object subject) {
+        return text.contains(words(subject));
+    }
+
+    public boolean ends(String text, Object subject) {
+        return text.endsWith(words(subject));
+    }
+
+    /**
+     * Extracts the cluster ID from the error message with which a member refused a call meant for another cluster. This
+     * is the only way to learn the cluster ID of a member of an older release.
+     */
+    public static OptionalLong clusterIdIn(String text) {
+        Matcher id = CLUSTER_ID.matcher(text);
+        return id.find() ? OptionalLong.of(Long.parseUnsignedLong(id.group(1))) : OptionalLong.empty();
+    }
+
+    /**
+     * Extracts the cluster name from the message with which a join request was refused. Returns an empty string if the
+     * message has no name.
+     */
+    public static String clusterNameIn(String text) {
+        Matcher name = CLUSTER_NAME.matcher(text);
+        return name.find() ? name.group(1) : "";
+    }
+}

@@ -1,0 +1,40 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.internal.state.SnapshotHeader;
+import dev.coracle.node.Disk;
+import dev.coracle.node.DiskFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Reads and writes a text file in a checkpoint that names the files that the state machine copied into the checkpoint
+ * rather than hard-linked. When the state is restored, these files are always copied back, even if the state machine's
+ * {@code neverChanges} method returns true for them. This keeps a bug in that method from corrupting the checkpoint.
+ */
+final class CopiedFilesManifest {
+    static final String NAME = ".coracle-copies";
+
+    private CopiedFilesManifest() {}
+
+    static void write(DirectoryTree checkpoint, Collection<String> names) throws IOException {
+        try (DiskFile file = checkpoint.disk().open(checkpoint.path(NAME), Disk.Mode.CREATE_NEW)) {
+            file.write(ByteBuffer.wrap(String.join("\n", names).getBytes(StandardCharsets.US_ASCII)), 0);
+        }
+    }
+
+    /** Returns the listed file names, or an empty set if the checkpoint has no such list. */
+    static Set<String> read(Checkpoint checkpoint) throws IOException, Checkpoint.DamagedException {
+        StringBuilder text = new StringBuilder();
+        for (CheckpointFileList.File file : checkpoint.list().files()) {
+            if (file.name().equals(NAME)) {
+                SnapshotHeader.requireSectionSize(NAME, (int) Math.min(file.size(), Integer.MAX_VALUE));
+                checkpoint.read(file, (piece, position) -> text.append(StandardCharsets.US_ASCII.decode(piece)));
+            }
+        }
+        return text.toString().lines().collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,343 @@
+package dev.coracle.internal.checkpoint;
+
+import dev.coracle.DiskStateMachine;
+import dev.coracle.StateMachine;
+import dev.coracle.World;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.MemberLogger;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.state.StateMachineSnapshotter;
+import dev.coracle.node.Disk;
+import dev.coracle.node.StorageException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PushbackInputStream;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens, checkpoints and closes a {@link DiskStateMachine}. The state machine's state is always a snapshot plus the
+ * commands applied since it was opened. Earlier contents of the working directory are discarded. Methods are called on
+ * the applier thread unless stated otherwise.
+ */
+public final class DiskStateMachineLifecycle implements StateMachineSnapshotter {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final DiskStateMachine<?, ?> machine;
+    private final StateMachineWorkingDirectory working;
+    private final CheckpointDirectories checkpoints;
+    private final MemberServices member;
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+    private boolean open;
+
+    /**
+     * The most recent point-in-time view that was taken of the state machine, either to write a snapshot or to compute
+     * a digest. Null if there is none. Checkpoints of the state machine's files are not tracked here.
+     */
+    private @Nullable AbortableStateSnapshot pin;
+
+    private volatile long fileBytes;
+
+    /** Whether a new checkpoint is being taken in order to replace an oversized one and free disk space. */
+    private volatile boolean shrinking;
+
+    /**
+     * Whether the newest checkpoint was taken in order to replace an oversized checkpoint. If so, no further checkpoint
+     * is taken just to save disk space.
+     */
+    private volatile boolean shrunk;
+
+    /** Fills the empty working directory. */
+    private interface Filler {
+        void fill() throws IOException, StorageException;
+    }
+
+    /**
+     * The services that a disk-based state machine needs from its member.
+     *
+     * @param stop stops the member because of a storage failure
+     * @param worker a worker thread that may block on disk I/O
+     */
+    public record MemberServices(
+            Consumer<StorageException> stop,
+            World.Worker worker,
+            long electionNanos,
+            PeerDiskStateMachineLookup others,
+            MemberLogger log) {}
+
+    public DiskStateMachineLifecycle(
+            DiskStateMachine<?, ?> machine,
+            Disk disk,
+            Path dataDirectory,
+            CheckpointDirectories checkpoints,
+            MemberServices member) {
+        this.machine = machine;
+        this.working = new StateMachineWorkingDirectory(disk, dataDirectory, checkpoints);
+        this.checkpoints = checkpoints;
+        this.member = member;
+        checkpoints.suspects().onFailure(new CorruptFileMonitor(checkpoints, working, member)::begin);
+        checkpoints.setWasteful(checkpoint -> keepsDeletedFiles(checkpoint) || isOversizedCopy(checkpoint));
+    }
+
+    /**
+     * Returns whether a checkpoint is larger than the state machine's current files, as happens when a copied state has
+     * since shrunk. Thread-safe.
+     */
+    private boolean isOversizedCopy(Checkpoint checkpoint) {
+        try {
+            long copyListBytes = checkpoint.list().files().stream()
+                    .filter(file -> file.name().equals(CopiedFilesManifest.NAME))
+                    .mapToLong(CheckpointFileList.File::size)
+                    .sum();
+            boolean oversized = !shrunk && checkpoint.list().totalBytes() - copyListBytes > working.sizeBytes();
+            shrinking |= oversized;
+            return oversized;
+        } catch (IOException e) {
+            LOG.debug("the size of {} is not known", working.path(), e);
+            return false;
+        }
+    }
+
+    private void onPublished(long sizeBytes) {
+        fileBytes = sizeBytes;
+        shrunk = shrinking;
+        shrinking = false;
+    }
+
+    /**
+     * Returns whether a checkpoint keeps hard links to files that the state machine has since deleted, and so wastes
+     * disk space. Thread-safe.
+     */
+    private boolean keepsDeletedFiles(Checkpoint checkpoint) {
+        try {
+            Set<String> copies = CopiedFilesManifest.read(checkpoint);
+            Predicate<Disk.@Nullable Attributes> inUse = working.files();
+            for (CheckpointFileList.File file : checkpoint.list().files()) {
+                boolean copied = file.name().equals(CopiedFilesManifest.NAME) || copies.contains(file.name());
+                if (!copied && !inUse.test(checkpoint.tree().find(file.name()))) {
+                    return true;
+                }
+            }
+        } catch (IOException | StorageException e) {
+            LOG.debug(
+                    "the files of {} cannot be compared with those in use",
+                    checkpoint.tree().root(),
+                    e);
+        }
+        return false;
+    }
+
+    @Override
+    public void beginEmpty() throws StorageException {
+        prepare(() -> {});
+        open();
+    }
+
+    @Override
+    public void restore(long index, boolean checkpoint, InputStream data) throws IOException {
+        fileBytes = 0;
+        shrunk = false;
+        try {
+            if (checkpoint) {
+                restoreFiles(index, CheckpointFileList.read(data), new PushbackInputStream(data));
+            } else {
+                beginEmpty();
+                machine.restore(data);
+            }
+        } catch (StorageException e) {
+            // Wrap the exception. The node reports a StorageException cause as a storage failure instead of blaming the
+            // application.
+            throw new IOException(e);
+        }
+    }
+
+    /**
+     * Fills the working directory from a checkpoint, and opens the state machine.
+     *
+     * @param rest the part of the snapshot that follows the file list. It is normally empty. If the snapshot was stored
+     *     by a Coracle version without checkpoint support, it holds the contents of the files
+     */
+    private void restoreFiles(long index, CheckpointFileList list, PushbackInputStream rest)
+            throws IOException, StorageException {
+        int first = rest.read();
+        if (first >= 0) {
+            rest.unread(first);
+            prepare(() -> working.fill(list, rest));
+            open();
+            return;
+        }
+        Checkpoint checkpoint = checkpoints.of(index, list);
+        prepare(() -> working.fill(checkpoint, machine::neverChanges));
+        try {
+            open();
+        } catch (StorageException e) {
+            // The state machine may have failed to open because a file is corrupt. Verify the checksums before
+            // rethrowing, because a checksum error tells the operator more than the state machine's own error.
+            checkpoint.verify();
+            throw e;
+        }
+        fileBytes = list.totalBytes();
+    }
+
+    /** Closes the state machine, empties its working directory, and lets {@code filler} write the new contents. */
+    private void prepare(Filler filler) throws StorageException {
+        try {
+            close();
+        } catch (Exception e) {
+            throw failure("the state machine cannot be closed for a leader's snapshot", e, "Start the member again");
+        }
+        try {
+            working.clear();
+            filler.fill();
+        } catch (IOException e) {
+            throw failure(
+                    working.path() + " cannot be prepared", e, "Check the disk and its free space, then start again");
+        }
+    }
+
+    private void open() throws StorageException {
+        try {
+            machine.open(working.path());
+        } catch (Exception e) {
+            throw new StorageException(
+                    "the state machine cannot open " + working.path() + ": " + ApplicationCodeInvoker.describe(e), e);
+        }
+        open = true;
+    }
+
+    private static StorageException failure(String what, Exception cause, String advice) {
+        return new StorageException(what + ": " + ApplicationCodeInvoker.describe(cause) + ". " + advice, cause);
+    }
+
+    @Override
+    public boolean mayPin(CompatibilityVersion required) {
+        return required.covers(CompatibilityVersion.CHECKPOINTS)
+                || !member.others().awaitsMajority();
+    }
+
+    @Override
+    public StateMachine.PinnedState pin(long index, CompatibilityVersion required) {
+        if (!required.covers(CompatibilityVersion.CHECKPOINTS)) {
+            Optional<StateMachine.PinnedState> old = forHeap();
+            if (old.isPresent()) {
+                return old.get();
+            }
+            // Delay the first checkpoint until a majority of the voters has reported whether their state machines are
+            // on disk or on the heap. An on-heap member cannot read a checkpoint, and the checkpoint would compact the
+            // log entries that such a member needs to catch up.
+            if (fileBytes == 0 && !member.others().isMajorityKnown()) {
+                return unavailable("too few voters have answered to know that they can read a checkpoint, and this"
+                        + " DiskStateMachine does not implement snapshot. Start the other members");
+            }
+        }
+        DiskSnapshotInProgress checkpoint =
+                new DiskSnapshotInProgress(checkpoints, index, working, member.stop(), this::onPublished);
+        checkpoint.take(machine);
+        return checkpoint;
+    }
+
+    /**
+     * Captures the data that is compared between members to verify that their states are equal. Normally this is the
+     * state machine's digest. While some members may still have on-heap state machines, the snapshot is used instead,
+     * so that all members compare data in the same format.
+     */
+    @Override
+    public Optional<StateMachine.PinnedState> pinDigest(CompatibilityVersion required) {
+        return required.covers(CompatibilityVersion.CHECKPOINTS)
+                ? digest().or(this::snapshot)
+                : forHeap().or(this::digest);
+    }
+
+    /**
+     * Captures the state in the snapshot format of on-heap state machines.
+     *
+     * <p>An on-disk state machine need not support that format. If it does not, and no member is known to have an
+     * on-heap state machine, this method returns an empty optional. If such a member exists, this method returns a
+     * placeholder that throws an explanatory exception when it is written.
+     */
+    private Optional<StateMachine.PinnedState> forHeap() {
+        Optional<StateMachine.PinnedState> snapshot = snapshot();
+        OptionalLong onHeap = member.others().anyOnHeap();
+        if (snapshot.isPresent() || onHeap.isEmpty()) {
+            return snapshot;
+        }
+        return Optional.of(
+                unavailable(
+                        MemberIds.nameOf(onHeap.getAsLong()) + " has its state machine on the heap, and this"
+                                + " DiskStateMachine does not implement snapshot. Implement it, or move that member to the disk"));
+    }
+
+    private static StateMachine.PinnedState unavailable(String reason) {
+        return out -> {
+            throw new UnavailableException(reason);
+        };
+    }
+
+    private Optional<StateMachine.PinnedState> snapshot() {
+        try {
+            return Optional.of(revocable(Objects.requireNonNull(machine.snapshot(), "snapshot() returned null")));
+        } catch (DiskStateMachine.NotImplementedException e) {
+            return Optional.empty();
+        }
+    }
+
+    private Optional<StateMachine.PinnedState> digest() {
+        return machine.digest().map(this::revocable);
+    }
+
+    private StateMachine.PinnedState revocable(StateMachine.PinnedState state) {
+        pin = new AbortableStateSnapshot(state);
+        return pin;
+    }
+
+    @Override
+    public long fileBytes() {
+        return fileBytes;
+    }
+
+    @Override
+    public @Nullable String fault() {
+        return checkpoints.suspects().lastingFault();
+    }
+
+    @Override
+    public void end() {
+        try {
+            close();
+        } catch (Throwable thrown) {
+            member.log().error("closing the state machine failed: {}", ApplicationCodeInvoker.describe(thrown));
+        } finally {
+            ended.complete(true);
+        }
+    }
+
+    @Override
+    public CompletableFuture<?> filesReleased() {
+        return ended;
+    }
+
+    private void close() throws Exception {
+        if (open) {
+            open = false;
+            try {
+                if (pin != null) {
+                    pin.close();
+                }
+            } finally {
+                machine.close();
+            }
+        }
+    }
+}

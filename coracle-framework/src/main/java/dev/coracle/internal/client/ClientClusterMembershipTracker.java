@@ -1,0 +1,328 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.base.ApplicationKindCompatibility;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.internal.rpc.StaggeredFailoverCaller;
+import dev.coracle.node.Clock;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Binds a client to one cluster, and tracks that cluster's members. The client is bound to the cluster ID in the first
+ * acceptable response that names a leader. Responses without a leader do not bind the client, because they may come
+ * from a leftover member of a lost cluster. In a cluster of hosts, a leader of any group is sufficient. Afterwards, the
+ * ID changes only if {@link #followRestored} switches to a restored cluster.
+ *
+ * <p>Any thread may call {@link #id} and {@link #members}. Everything else is accessed only by the worker thread, on
+ * which futures also complete.
+ */
+public final class ClientClusterMembershipTracker {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    /** The timeout of the first call, which includes starting the transport. */
+    static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
+    private static final MemberList NO_MEMBERS = new MemberList(
+            RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, ApplicationKindCompatibility.NONE, 0, 0, false);
+
+    /** The member list that an address returned, together with the ID of the cluster that was called. */
+    record MembersReply(long clusterId, String address, MemberList list) {
+        boolean knowsLeader() {
+            return !list.leaderAddress().isEmpty();
+        }
+
+        boolean isFromLeader() {
+            return list.leaderAddress().equals(address);
+        }
+    }
+
+    private final List<String> seeds;
+    private final Clock clock;
+    private final Caller caller;
+    private final World.Worker worker;
+
+    /** The pending call for each address. There is at most one per address, and all searches share it. */
+    private final Map<String, CompletableFuture<MembersReply>> pending = new HashMap<>();
+
+    /**
+     * The member addresses that were learned from responses that named no leader, each with the cluster that listed it.
+     * Used only until the client has been bound to a cluster.
+     */
+    private final Map<String, ClusterIdentity> hints = new LinkedHashMap<>();
+
+    /** The IDs of the clusters that this client has left in favor of a restored cluster. */
+    private final Set<Long> left = new HashSet<>();
+
+    private volatile long id;
+    private volatile MemberList members = NO_MEMBERS;
+    private volatile boolean wrapsResults;
+    private volatile String hintedKind = ApplicationKindCompatibility.NONE;
+    private String name;
+    private long replyCount;
+
+    /**
+     * The first term in which this client saw the cluster with a leader. It is the best available estimate of when the
+     * cluster started.
+     */
+    private long term;
+
+    /**
+     * Creates an instance that is not yet bound to a cluster.
+     *
+     * @param name the name that the cluster must have, or empty to accept any name
+     */
+    ClientClusterMembershipTracker(List<String> seeds, String name, Clock clock, Caller caller, World.Worker worker) {
+        this.seeds = List.copyOf(seeds);
+        this.name = name;
+        this.clock = clock;
+        this.caller = caller;
+        this.worker = worker;
+    }
+
+    /** Returns the cluster ID, or 0 until the first response that names a leader. */
+    public long id() {
+        return id;
+    }
+
+    MemberList members() {
+        return members;
+    }
+
+    /**
+     * Returns the kind of application that the cluster runs. Until the client has been bound to a cluster, this is the
+     * kind in the latest response from any address. May be called from any thread.
+     */
+    public String kind() {
+        return id == 0 ? hintedKind : members.kind();
+    }
+
+    /**
+     * Returns whether the cluster last reported that its results are wrapped by {@code Codec.nullable}. May be called
+     * from any thread.
+     */
+    boolean wrapsResults() {
+        return wrapsResults;
+    }
+
+    /**
+     * Returns whether the client has not been bound to a cluster yet, and would accept any cluster that responds at the
+     * given address.
+     */
+    boolean acceptsAnyClusterAt(String address) {
+        return id == 0 && name.isEmpty() && seeds.contains(address);
+    }
+
+    /** Returns the number of responses received from this client's cluster so far. */
+    long replyCount() {
+        return replyCount;
+    }
+
+    /** Returns the addresses that the application configured, followed by the addresses of the other known members. */
+    List<String> addresses() {
+        Set<String> addresses = new LinkedHashSet<>(seeds);
+        members.members().forEach(member -> addresses.add(member.address()));
+        addresses.addAll(hints.keySet());
+        addresses.remove("");
+        return new ArrayList<>(addresses);
+    }
+
+    /** Returns whether a call to an address is pending. */
+    boolean hasPendingCall(String address) {
+        return pending.containsKey(address);
+    }
+
+    /**
+     * Requests the member list from an address. The future fails unless the response comes from a cluster that this
+     * client accepts.
+     */
+    CompletableFuture<MembersReply> ask(String address) {
+        CompletableFuture<MembersReply> reply = pending.get(address);
+        // Treat a completed call as absent. It is normally removed from the map, but the removal may have failed with
+        // an OutOfMemoryError.
+        if (reply == null || reply.isDone()) {
+            reply = (id == 0 ? bind(address) : askBound(address))
+                    .whenCompleteAsync((value, error) -> pending.remove(address), worker::execute);
+            pending.put(address, reply);
+        }
+        return reply;
+    }
+
+    private CompletableFuture<MembersReply> bind(String address) {
+        // Accept an unknown cluster only at an address that the application configured. An address learned from a
+        // member list may since have been reused by an unrelated cluster.
+        ClusterIdentity hint = seeds.contains(address) ? null : hints.get(address);
+        return (hint == null
+                        ? ClusterProbe.at(caller, address, FIRST_CALL_TIMEOUT)
+                        : CompletableFuture.completedFuture(hint))
+                .thenComposeAsync(found -> id == 0 ? askUnbound(address, found) : askBound(address), worker::execute);
+    }
+
+    private CompletableFuture<MembersReply> askUnbound(String address, ClusterIdentity found) {
+        if (!name.isEmpty() && !name.equals(found.name())) {
+            return CompletableFuture.failedFuture(wrongName(address, found));
+        }
+        return RpcClientUtils.members(caller, found.id(), address, CALL_TIMEOUT)
+                .thenApplyAsync(
+                        list -> {
+                            MembersReply reply = new MembersReply(found.id(), address, list);
+                            if (id == 0 && !reply.knowsLeader()) {
+                                list.members().forEach(member -> hints.put(member.address(), found));
+                                hintedKind = list.kind();
+                                return reply;
+                            }
+                            if (id == 0) {
+                                id = found.id();
+                                name = found.name();
+                                hints.clear();
+                            }
+                            return requireOwn(reply);
+                        },
+                        worker::execute);
+    }
+
+    /**
+     * Binds the client to the cluster of hosts that sent the given response, unless the client is already bound. Used
+     * when the hosts' root group has no leader, but one of the hosted groups has one.
+     */
+    void bindToHosts(MembersReply reply) {
+        if (id == 0) {
+            id = reply.clusterId();
+            hints.clear();
+            accept(reply);
+        }
+    }
+
+    private Exception wrongName(String address, ClusterIdentity found) {
+        String setting = address + ": clusterName: \"" + name + "\" ";
+        return found.name().isEmpty()
+                ? new IOException(setting + "cannot be checked: a member of an older version gives its cluster's name"
+                        + " only with a leader and without certificate roles. Upgrade it, or leave the name unset")
+                : CallException.otherCluster(setting + "is not the name of the cluster there, \"" + found.name()
+                        + "\". Correct the name or the address");
+    }
+
+    private CompletableFuture<MembersReply> askBound(String address) {
+        long calledId = id;
+        return RpcClientUtils.members(caller, calledId, address, CALL_TIMEOUT)
+                .thenApplyAsync(list -> requireOwn(new MembersReply(calledId, address, list)), worker::execute);
+    }
+
+    private MembersReply requireOwn(MembersReply reply) {
+        if (!accept(reply)) {
+            throw new CompletionException(
+                    CallException.otherCluster(reply.address() + ": another cluster listens there"));
+        }
+        return reply;
+    }
+
+    /** Records a member's response. Returns false if the response is not from the client's current cluster. */
+    boolean accept(MembersReply reply) {
+        MemberList list = reply.list();
+        if (reply.clusterId() != id
+                || (!list.isFromOlderMember() && list.cluster().id() != id)) {
+            return false;
+        }
+        replyCount++;
+        if (term == 0 && reply.knowsLeader()) {
+            term = list.term();
+        }
+        if (!list.isFromOlderMember()) {
+            wrapsResults = list.wrapsResults();
+        }
+        if (name.isEmpty()) {
+            name = list.cluster().name();
+        }
+        if (reply.knowsLeader() || members.members().isEmpty()) {
+            members = list;
+        }
+        return true;
+    }
+
+    /**
+     * Switches the client to a newer cluster that was restored or recovered from the current one, and requests the new
+     * cluster's members. The new cluster must have the same name and respond at one of the configured addresses. The
+     * future fails if there is no such cluster.
+     *
+     * @param foreign the addresses at which a different cluster responded during a search of all {@link #addresses}
+     * @param repliesBefore the {@link #replyCount} at the start of that search. The client does not switch if the
+     *     current cluster has responded since then
+     */
+    CompletableFuture<MembersReply> followRestored(List<String> foreign, long repliesBefore) {
+        long old = id;
+        List<String> candidates =
+                old == 0 ? List.of() : seeds.stream().filter(foreign::contains).toList();
+        return StaggeredFailoverCaller.first(
+                worker,
+                candidates,
+                StaggeredFailoverCaller.STEP_NANOS,
+                address -> ClusterProbe.at(caller, address, CALL_TIMEOUT)
+                        .thenCompose(found -> RpcClientUtils.members(caller, found.id(), address, CALL_TIMEOUT)
+                                .thenComposeAsync(
+                                        list -> {
+                                            if (id == old && replyCount == repliesBefore && isSuccessor(found, list)) {
+                                                if (left.contains(found.id()) || isOlder(list.term())) {
+                                                    throw new CompletionException(
+                                                            CallException.otherCluster(
+                                                                    address
+                                                                            + ": a restored cluster listens there that is older than this client's. If it is the right one, open a new client"));
+                                                }
+                                                follow(found, address);
+                                            }
+                                            return askBound(address);
+                                        },
+                                        worker::execute)));
+    }
+
+    private boolean isSuccessor(ClusterIdentity found, MemberList list) {
+        return found.id() != id
+                && ClusterIds.isRestored(found.id())
+                && !name.isEmpty()
+                && name.equals(found.name())
+                && !list.leaderAddress().isEmpty();
+    }
+
+    /**
+     * Returns whether a restored cluster is older than this client's current cluster. The term reveals the age, because
+     * a restored cluster's first term is derived from the time of the restore.
+     */
+    private boolean isOlder(long restoredTerm) {
+        return restoredTerm != 0
+                && (restoredTerm < term
+                        || ClusterIds.isFoundedAfter(id, ClusterIds.founded(restoredTerm, -1), clock.timeMillis()));
+    }
+
+    private void follow(ClusterIdentity found, String address) {
+        LOG.warn(
+                "no known member of cluster \"{}\" with id {} answers; the client follows the restored or recovered"
+                        + " cluster with id {} at {}, which may lack the last writes",
+                name,
+                Long.toUnsignedString(id),
+                Long.toUnsignedString(found.id()),
+                address);
+        left.add(id);
+        id = found.id();
+        term = 0;
+        members = NO_MEMBERS;
+    }
+}

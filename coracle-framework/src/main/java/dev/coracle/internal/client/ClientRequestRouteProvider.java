@@ -1,0 +1,134 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Caller;
+import dev.coracle.Member;
+import dev.coracle.World;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.request.RequestRetryQueue;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.route.LeaderLocator;
+import dev.coracle.internal.route.MonitoredPeerRegistry;
+import dev.coracle.internal.route.RemoteRequestRouter;
+import dev.coracle.internal.route.RequestClockAndTimeouts;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shared core of a client that runs outside the cluster. It tracks which cluster the client belongs to, the
+ * connections to that cluster's members, and the route to the leader. Thread-safe.
+ */
+public final class ClientRequestRouteProvider implements RequestOrigin {
+    /**
+     * The timeout of the first attempt of an idempotent request. If the member is unresponsive for this long, the
+     * request is retried.
+     */
+    private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final Failure CLOSED = ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the client was closed");
+
+    /**
+     * The client settings that the application has configured.
+     *
+     * @param clusterName the name that the cluster must have, or empty to accept any name
+     */
+    public record Options(
+            List<String> seeds,
+            String clusterName,
+            boolean repeatsLostQueries,
+            @Nullable Executor callbackExecutor) {}
+
+    final MonitoredPeerRegistry peers;
+    final GroupLocationResolver lookups;
+    final CallbackDispatcher callbacks;
+
+    private final ClientClusterMembershipTracker cluster;
+    private final Caller caller;
+    private final World.Worker worker;
+    private final RemoteRequestRouter route;
+
+    private volatile boolean closed;
+
+    /**
+     * Creates the client's core without contacting any member. Closing this object also closes {@code caller} and
+     * {@code worker}.
+     */
+    public ClientRequestRouteProvider(Options options, World world, Caller caller, World.Worker worker) {
+        this.caller = caller;
+        this.worker = worker;
+        Clock clock = world.clock();
+        RequestClockAndTimeouts sender = new RequestClockAndTimeouts(
+                clock,
+                FIRST_TRY_NANOS,
+                worker::schedule,
+                () -> closed,
+                () -> CLOSED,
+                options.repeatsLostQueries,
+                world.threads().codecs());
+        callbacks = new CallbackDispatcher(world.threads(), options.callbackExecutor);
+        cluster = new ClientClusterMembershipTracker(options.seeds, options.clusterName, clock, caller, worker);
+        peers = new MonitoredPeerRegistry(sender, caller);
+        lookups = new GroupLocationResolver(cluster, peers, caller, worker);
+        RequestRetryQueue parked = new RequestRetryQueue();
+        LeaderLocator locator = new ClusterLeaderLocator(cluster, peers, worker, parked);
+        if (caller instanceof StoreRpcCaller store) {
+            store.follow(cluster);
+            locator = new StoreLeaderLocator(
+                    cluster,
+                    locator,
+                    new ClientGroupLocator(StoreLeaderLocator.GROUP, cluster, peers, lookups, parked));
+        }
+        route = new RemoteRequestRouter(sender, locator, parked, ResultDecoder.AT_ONCE, RemoteRequestRouter.Limit.NONE);
+    }
+
+    public ClientClusterMembershipTracker cluster() {
+        return cluster;
+    }
+
+    public MemberList members() {
+        return cluster.members();
+    }
+
+    @Override
+    public LeaderRequestRouter route() {
+        return route;
+    }
+
+    @Override
+    public <T extends @Nullable Object> RequestPromise<T> newPromise() {
+        return callbacks.newPromise();
+    }
+
+    @Override
+    public @Nullable Member leader(long hint) {
+        MemberList members = members();
+        long leader = hint == RawNode.NONE ? members.leader() : hint;
+        return members.members().stream()
+                .filter(member -> member.id() == leader)
+                .findFirst()
+                .orElse(null);
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return null;
+    }
+
+    /** Fails all pending requests, including those to hosted groups, and closes the worker thread and the transport. */
+    public void close() {
+        closed = true;
+        peers.close();
+        route.close();
+        worker.close();
+        caller.close();
+    }
+}

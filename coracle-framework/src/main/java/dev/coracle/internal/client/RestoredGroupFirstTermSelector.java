@@ -1,0 +1,124 @@
+package dev.coracle.internal.client;
+
+import dev.coracle.Member;
+import dev.coracle.World;
+import dev.coracle.internal.backup.RestoreStep;
+import dev.coracle.internal.backup.RestoredGroupLogWriter;
+import dev.coracle.internal.backup.SnapshotDownloadStream;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupRestorePlan;
+import dev.coracle.internal.client.ClientClusterMembershipTracker.MembersReply;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the first term of each group that a {@link OnlineRestoreClient} restores. Event IDs contain the term and must keep
+ * increasing, so the new term must exceed every term of the group that is replaced. The term is also at least the
+ * current time in milliseconds on the hosts' clocks, which covers a deleted group whose terms are no longer known.
+ * Blocks the calling thread.
+ */
+final class RestoredGroupFirstTermSelector {
+    private final MemberAdminClient calls;
+    private final MembersReply hosts;
+    private final World world;
+
+    /** The highest term of any replica, by the cluster ID of its group. */
+    private final Map<Long, Long> terms = new HashMap<>();
+
+    private final Set<Long> answered = new HashSet<>();
+
+    /** How far the median of the hosts' clocks is ahead of this machine's. */
+    private long aheadMillis;
+
+    RestoredGroupFirstTermSelector(MemberAdminClient calls, MembersReply hosts, World world) {
+        this.calls = calls;
+        this.hosts = hosts;
+        this.world = world;
+    }
+
+    /**
+     * One host's clock offset and the terms of its replicas.
+     *
+     * @param aheadMillis how far the host's clock is ahead of this machine's, or null if the host did not report its
+     *     time
+     */
+    private record Answer(@Nullable Long aheadMillis, List<Map.Entry<Long, Long>> terms) {}
+
+    void ask() throws IOException {
+        List<Answer> answers = new ArrayList<>();
+        Map<Long, CompletableFuture<Answer>> asked = new TreeMap<>();
+        hosts.list().members().forEach(host -> asked.put(host.id(), ask(host)));
+        for (Map.Entry<Long, CompletableFuture<Answer>> host : asked.entrySet()) {
+            try {
+                answers.add(SnapshotDownloadStream.await(host.getValue()));
+                answered.add(host.getKey());
+            } catch (IOException silent) {
+                // Skip the unresponsive host, even though its terms are then unknown. This is safe because a later step
+                // refuses the restore if half or more of a group's replicas are unresponsive.
+            }
+        }
+        if (answers.isEmpty()) {
+            throw new IOException("no host has told the terms of its groups; try again");
+        }
+        answers.forEach(answer -> answer.terms.forEach(told -> terms.merge(told.getKey(), told.getValue(), Math::max)));
+        List<Long> offsets = answers.stream()
+                .flatMap(answer -> Stream.ofNullable(answer.aheadMillis))
+                .sorted()
+                .toList();
+        aheadMillis = offsets.isEmpty() ? 0 : Math.max(0, offsets.get((offsets.size() - 1) / 2));
+    }
+
+    private CompletableFuture<Answer> ask(Member host) {
+        byte[] request = RestoreStep.TERMS.to(host.id()).toByteArray();
+        return calls.run(
+                calls.timeout(),
+                () -> calls.call(hosts.clusterId(), host.address(), CallKind.RESTORE, request, calls.timeout())
+                        .thenApply(RpcClientUtils.decoding(host.address(), this::decode))
+                        .exceptionallyCompose(
+                                error -> RpcClientUtils.isUnknownKind(CallKind.RESTORE, RpcClientUtils.text(error))
+                                        ? askOlder(host)
+                                        : CompletableFuture.failedFuture(error)));
+    }
+
+    private Answer decode(byte[] reply) throws MalformedException {
+        ByteReader in = new ByteReader(reply);
+        return new Answer(
+                in.int64("time") - world.timeMillis(),
+                in.list("replicas", each -> Map.entry(each.int64("clusterId"), each.int64("term"))));
+    }
+
+    /**
+     * Gets the terms from a host of an older version by reading its status, which lists the term of each running
+     * replica.
+     */
+    private CompletableFuture<Answer> askOlder(Member host) {
+        return calls.askHost(hosts.clusterId(), host.address())
+                .thenApply(status -> new Answer(
+                        null,
+                        status.groups().stream()
+                                .map(group -> Map.entry(group.clusterId(), group.term()))
+                                .toList()));
+    }
+
+    boolean hasAnswered(long host) {
+        return answered.contains(host);
+    }
+
+    /** Returns the lowest term with which the given restored group may start. */
+    long above(GroupRestorePlan founding) {
+        return RestoredGroupLogWriter.firstTerm(
+                terms.getOrDefault(founding.replaced(), 0L), world.timeMillis() + aheadMillis);
+    }
+}

@@ -1,0 +1,92 @@
+package dev.coracle.internal.command;
+
+import dev.coracle.Codec;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.records.CodecSchema;
+import dev.coracle.internal.records.LenientResultDecoder;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.request.SessionCommandCallback;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
+import dev.coracle.internal.state.ClientSessionTable;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.raft.Check;
+import org.jspecify.annotations.Nullable;
+
+/** A task that replicates an application command and returns the state machine's result. */
+public abstract class ReplicateCommandTask<R extends @Nullable Object> implements LeaderTask<R> {
+    /** The encoded command, including its envelope. */
+    public final byte[] data;
+
+    final CommandAppendPreconditions needed;
+    final Codec<R> results;
+
+    ReplicateCommandTask(byte[] data, CommandAppendPreconditions needed, Codec<R> results) {
+        this.needed = needed;
+        this.data = data;
+        this.results = results;
+    }
+
+    @Override
+    public final boolean isBundled() {
+        return true;
+    }
+
+    @Override
+    public final void write(ByteWriter out) {
+        out.rest(data);
+    }
+
+    @Override
+    public final void writeResult(R result, ByteWriter out) {
+        out.rest(results.encode(result));
+    }
+
+    @Override
+    public final R readResult(ByteReader in) {
+        return readResult(in, null);
+    }
+
+    @Override
+    public final R readResult(ByteReader in, @Nullable CodecSchema written) {
+        return LenientResultDecoder.decode(results, in.rest(), written);
+    }
+
+    /**
+     * Completes {@code reply} with the outcome of a deduplicated command. The outcome is a new result, a refusal, or
+     * the cached result of an earlier attempt.
+     */
+    @SuppressWarnings({"unchecked", "NullAway"}) // The state machine's results have type R.
+    final void complete(@Nullable Object outcome, Reply<R> reply) {
+        if (outcome instanceof ClientSessionTable.Outcome.Applied applied) {
+            reply.done((R) applied.result());
+        } else if (outcome instanceof ClientSessionTable.Outcome.Refused refused) {
+            Failure failure = ReplyCallbackFactory.failure(refused.kind(), refused.text());
+            // A refusal by the client's session normally proves that no attempt of this command was applied.
+            // SESSION_EXPIRED is the exception, because an expired session no longer has a record of earlier attempts.
+            if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
+                SessionCommandCallback.refuse(reply, failure);
+            } else {
+                reply.failed(failure);
+            }
+        } else if (outcome instanceof ClientSessionTable.Outcome.Cached remembered) {
+            decode(remembered.result(), reply instanceof RetryingRequest<R> attempt ? attempt.watched() : reply);
+        } else {
+            throw Check.unreachable("unexpected outcome of a command");
+        }
+    }
+
+    private void decode(byte[] remembered, Reply<R> reply) {
+        try {
+            reply.done(ApplicationCodeInvoker.call(bytes -> LenientResultDecoder.decode(results, bytes), remembered));
+        } catch (ApplicationCodeInvoker.FailedException e) {
+            reply.failed(ReplyCallbackFactory.failure(
+                    Failure.Kind.RESULT_GONE,
+                    "the command was applied once, but its result cannot be decoded: " + e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,250 @@
+package dev.coracle.internal.effects.leader;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.effects.EffectId;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.effects.state.DeliveryReceipt;
+import dev.coracle.internal.effects.state.MessagePayload;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.effects.state.OutboxAndTimerState;
+import dev.coracle.internal.effects.state.PendingSideEffect;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
+import dev.coracle.internal.settings.CompatibilityVersion;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates and logs incoming messages from other groups, on the recipient's leader. Thread-safe.
+ *
+ * <p>A group that has reached its memory limit accepts messages only from a sender that is at least as full. Groups
+ * that send to each other in a cycle therefore cannot deadlock. Memory stays bounded, because messages then move only
+ * from fuller groups to emptier ones, and full groups refuse clients' commands.
+ */
+public final class InterGroupMessageReceiver<C> {
+    private final MemberConfiguration<C, ?, ?> settings;
+    private final OutboxAndTimerState state;
+    private final OutboxAndTimerEnablementPolicy beginPolicy;
+    private final MessageRecipientIdRecorder addresses;
+    private final MessageAckFetcher receipts;
+    private final GroupDeletionFence closure;
+    private final OutboxAndTimerMemoryLimits limits;
+    private final ProposalThrottle pacer;
+    private final OutboxAndTimerStatusReporter report;
+    private final OutboxAndTimerEntryProposer proposals;
+
+    public InterGroupMessageReceiver(
+            MemberConfiguration<C, ?, ?> settings,
+            OutboxAndTimerState state,
+            OutboxAndTimerEnablementPolicy beginPolicy,
+            MessageRecipientIdRecorder addresses,
+            MessageAckFetcher receipts,
+            GroupDeletionFence closure,
+            OutboxAndTimerMemoryLimits limits,
+            ProposalThrottle pacer,
+            OutboxAndTimerStatusReporter report,
+            OutboxAndTimerEntryProposer proposals) {
+        this.settings = settings;
+        this.state = state;
+        this.beginPolicy = beginPolicy;
+        this.addresses = addresses;
+        this.receipts = receipts;
+        this.closure = closure;
+        this.limits = limits;
+        this.pacer = pacer;
+        this.report = report;
+        this.proposals = proposals;
+    }
+
+    /**
+     * Validates a batch of incoming messages with the application's codec and command check, and proposes a log entry
+     * for each message.
+     */
+    void take(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply) {
+        // Look up the last message that this group has applied from the sender. Even a new leader that lags behind may
+        // acknowledge that message, because applied entries are committed.
+        DeliveryReceipt known = state.receiptFor(delivery.sender());
+        OutboxAndTimerMemoryLimits.Part full = fullFor(delivery, true);
+        Failure refusal = refusalOf(delivery);
+        if (settings.group.isEmpty()) {
+            reply.failed(ReplyCallbackFactory.refused("only the groups of a RaftHost take messages"));
+        } else if (beginPolicy.hasIdentity()
+                && addresses.accepts(delivery)
+                && !delivery.messages().get(0).id().isAfter(known.last())) {
+            reply.done(known);
+        } else if (refusal != null) {
+            reply.failed(refusal);
+        } else if (full != null && needsRoom(delivery.messages().get(0))) {
+            reply.failed(report.overloaded(full));
+        } else {
+            try {
+                checkAndPropose(delivery, deadlineNanos, reply);
+            } catch (MalformedException e) {
+                reply.failed(ReplyCallbackFactory.refused("a message cannot be read: " + e.getMessage()));
+            }
+        }
+    }
+
+    private @Nullable Failure refusalOf(InterGroupMessageBatch delivery) {
+        if (!addresses.accepts(delivery)) {
+            return ReplyCallbackFactory.refused(
+                    "one of the two groups has been replaced or deleted, or the recipient's host has not heard of the sender yet");
+        }
+        return closure.isComplete() ? GroupDeletionFence.REFUSAL : null;
+    }
+
+    private boolean needsRoom(PendingSideEffect item) {
+        try {
+            MessagePayload message = MessagePayload.decode(item.payload());
+            return message.isReturn() || check(message).room();
+        } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
+            return true; // The message will be bounced to its sender, which takes memory.
+        }
+    }
+
+    private OutboxAndTimerMemoryLimits.@Nullable Part fullFor(InterGroupMessageBatch delivery, boolean needsRoom) {
+        OutboxAndTimerMemoryLimits.Part full = limits.full(needsRoom);
+        return full != null
+                        && limits.fill() > delivery.fill()
+                        && !delivery.senderName().equals(settings.group)
+                ? full
+                : null;
+    }
+
+    private void checkAndPropose(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply)
+            throws MalformedException {
+        List<OutboxAndTimerLogEntry.Receive> entries = new ArrayList<>();
+        Set<EffectId> addingNothing = new HashSet<>();
+        CompatibilityVersion needed = CompatibilityVersion.NONE;
+        EffectId predecessor = delivery.predecessor();
+        for (PendingSideEffect item : delivery.messages()) {
+            MessagePayload message = MessagePayload.decode(item.payload());
+            String refusal = "";
+            try {
+                CommandAppendPreconditions needs =
+                        message.isReturn() ? CommandAppendPreconditions.USUAL : check(message);
+                needed = needed.max(needs.version());
+                if (!needs.room()) {
+                    addingNothing.add(item.id());
+                }
+            } catch (CommandRefusedException | IllegalArgumentException e) {
+                refusal = MessagePayload.shortened(String.valueOf(e.getMessage()));
+                refusal = refusal.isEmpty() ? "no reason is given" : refusal;
+            }
+            entries.add(new OutboxAndTimerLogEntry.Receive(
+                    delivery.mark(),
+                    delivery.sender(),
+                    delivery.senderName(),
+                    predecessor,
+                    item.id(),
+                    refusal,
+                    item.payload()));
+            predecessor = item.id();
+        }
+        beginPolicy.beforeMessages(needed, deadlineNanos, reply, () -> {
+            long term = proposals.node().term();
+            receipts.await(
+                    delivery,
+                    deadlineNanos,
+                    reply,
+                    endNanos -> propose(delivery, entries, addingNothing, term, endNanos, reply));
+        });
+    }
+
+    /**
+     * Proposes a log entry for each message of a batch.
+     *
+     * @param term the term in which the batch was checked against the messages already received. That check is not
+     *     valid in a later term, because another leader may have logged more messages.
+     */
+    private void propose(
+            InterGroupMessageBatch delivery,
+            List<OutboxAndTimerLogEntry.Receive> entries,
+            Set<EffectId> addingNothing,
+            long term,
+            long deadlineNanos,
+            Reply<DeliveryReceipt> reply) {
+        Collector collector = new Collector(entries.size(), reply);
+        entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
+            // Skip the remaining messages after a failure, because a message is applied only directly after its
+            // predecessor.
+            Failure failure = collector.failure != null ? collector.failure : refusalOf(delivery);
+            OutboxAndTimerMemoryLimits.Part full =
+                    failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;
+            if (failure != null) {
+                turn.failed(failure);
+            } else if (proposals.node().term() != term) {
+                turn.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the leader has changed"));
+            } else if (full != null) {
+                turn.failed(report.overloaded(full));
+            } else {
+                proposals.propose(entry, deadlineNanos, turn);
+            }
+        }));
+    }
+
+    private CommandAppendPreconditions check(MessagePayload message) {
+        if (!message.type().equals(settings.type)) {
+            throw new CommandRefusedException("type: \"" + message.type() + "\" is not the type of \"" + settings.group
+                    + "\", which is \"" + settings.type + "\"");
+        }
+        if (message.keyHash() < 0 && !GroupNames.setOf(settings.group).equals(settings.group)) {
+            throw new CommandRefusedException("recipient: \"" + GroupNames.setOf(settings.group)
+                    + "\" is a set of shards; choose one with of(key)");
+        }
+        if (message.body().length > settings.maxEntryBytes) {
+            throw new CommandRefusedException("command: " + message.body().length + " bytes, must not exceed "
+                    + settings.name("maxEntryBytes") + " " + settings.maxEntryBytes);
+        }
+        return ApplicationCodeInvoker.check(message.body(), settings.commands, settings::checkCommand);
+    }
+
+    /**
+     * Collects the results of the log entries of one message batch. When all have completed, it replies with the
+     * receipt of the last applied message, or with a failure if none was applied.
+     */
+    private static final class Collector implements Reply<@Nullable Object> {
+        private final Reply<DeliveryReceipt> reply;
+        private final AtomicInteger open;
+        private volatile @Nullable DeliveryReceipt receipt;
+        private volatile @Nullable Failure failure;
+
+        Collector(int entries, Reply<DeliveryReceipt> reply) {
+            this.reply = reply;
+            open = new AtomicInteger(entries);
+        }
+
+        @Override
+        public void done(@Nullable Object result) {
+            receipt = (DeliveryReceipt) result;
+            countDown();
+        }
+
+        @Override
+        public void failed(Failure cause) {
+            failure = cause;
+            countDown();
+        }
+
+        private void countDown() {
+            if (open.decrementAndGet() == 0) {
+                DeliveryReceipt last = receipt;
+                if (last != null) {
+                    reply.done(last);
+                } else {
+                    reply.failed(Objects.requireNonNull(failure));
+                }
+            }
+        }
+    }
+}

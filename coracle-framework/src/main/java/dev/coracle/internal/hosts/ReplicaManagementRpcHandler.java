@@ -1,0 +1,171 @@
+package dev.coracle.internal.hosts;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.GroupNames;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.hosts.replicas.ReplicaLifecycleManager;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.replicas.ReplicaStatusCollector;
+import dev.coracle.internal.hosts.replicas.ReplicaStatusSample;
+import dev.coracle.internal.hosts.root.LeaderBalancer;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.GroupLocations;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.status.HostStatusRpc;
+import dev.coracle.internal.status.ReplicaReport;
+import dev.coracle.node.Clock;
+import dev.coracle.node.RaftNode;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** Handles the calls that locate groups, report on replicas, restart replicas and balance leaders. Thread-safe. */
+final class ReplicaManagementRpcHandler {
+    /**
+     * How long a lookup waits for a linearizable read of the catalogue, before it responds with the groups that this
+     * host knows.
+     */
+    private static final long CONFIRM_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final long MAX_BALANCE_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /** How long a status request waits for a replica's Raft node. */
+    private static final long STATUS_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Supplier<GroupCatalogueState> catalogue;
+    private final DeferredRaftNodeReference root;
+    private final MembershipAndLeaderTracker hosts;
+    private final ReplicaSet replicas;
+    private final ReplicaStatusCollector reports;
+    private final LeaderBalancer balancer;
+    private final Clock clock;
+
+    ReplicaManagementRpcHandler(
+            Supplier<GroupCatalogueState> catalogue,
+            DeferredRaftNodeReference root,
+            MembershipAndLeaderTracker hosts,
+            ReplicaSet replicas,
+            ReplicaStatusCollector reports,
+            LeaderBalancer balancer,
+            Clock clock) {
+        this.catalogue = catalogue;
+        this.root = root;
+        this.hosts = hosts;
+        this.replicas = replicas;
+        this.reports = reports;
+        this.balancer = balancer;
+        this.clock = clock;
+    }
+
+    void addTo(HostRpcDispatcher table) {
+        table.on(CallKind.LOCATE, (in, responder) -> locate(GroupLocations.readRequest(in), responder));
+        table.on(CallKind.HOST_STATUS, (in, responder) -> status(responder));
+        table.on(CallKind.BALANCE_LEADERS, this::balanceLeaders);
+        table.on(CallKind.RESTART_REPLICA, this::restart);
+    }
+
+    private void locate(List<String> names, Responder responder) {
+        List<GroupLocations.Location> found = find(names);
+        RaftNode node = root.get();
+        // Respond from the local catalogue if it has all the groups, and none of them was created at run time. A group
+        // that was created at run time may have been deleted and recreated, so it needs a linearizable read.
+        if (node == null
+                || (found.size() == names.size()
+                        && found.stream().noneMatch(each -> each.row().created()))) {
+            responder.answer(new GroupLocations(found, false).encode());
+            return;
+        }
+        // Read linearizably, because this host's catalogue may be stale.
+        node.read(
+                clock.nanoTime() + CONFIRM_NANOS,
+                ReplyCallbackFactory.of(
+                        index -> responder.answer(confirmed(names).encode()),
+                        failure -> responder.answer(new GroupLocations(found, false).encode())));
+    }
+
+    private GroupLocations confirmed(List<String> names) {
+        // First check whether a requested group is still waiting to be added to the catalogue, and only then look the
+        // groups up. In the opposite order, a group that is added between the two steps would be reported as
+        // nonexistent.
+        boolean complete = names.stream().noneMatch(this::awaitsRecord);
+        return new GroupLocations(find(names), complete);
+    }
+
+    /** Returns whether this host has declared a group that the catalogue has not recorded yet. */
+    private boolean awaitsRecord(String name) {
+        GroupCatalogueState state = catalogue.get();
+        ReplicaLifecycleManager slot = replicas.slot(name);
+        return slot != null
+                && slot.row() == null
+                && state.group(name) == null
+                && !state.deletions().declared().contains(GroupNames.setOf(name));
+    }
+
+    private List<GroupLocations.Location> find(List<String> names) {
+        GroupCatalogueState state = catalogue.get();
+        List<GroupLocations.Location> found = new ArrayList<>();
+        for (String name : names) {
+            GroupMetadata row = state.group(name);
+            if (row != null) {
+                int shards = state.shards().getOrDefault(name.substring(0, Math.max(0, name.indexOf('/'))), 0);
+                found.add(new GroupLocations.Location(row, leaderHost(name), shards));
+            }
+        }
+        return found;
+    }
+
+    private long leaderHost(String group) {
+        ReplicaLifecycleManager slot = replicas.slot(group);
+        GroupMemberAssembler<?, ?, ?> running = slot == null ? null : slot.running();
+        return running == null ? 0 : ReplicaMetadata.hostOf(running.node().leader());
+    }
+
+    private void status(Responder responder) {
+        var unused = reports.ask(replicas.own(), clock.nanoTime() + STATUS_NANOS)
+                .thenAccept(samples -> {
+                    List<ReplicaReport> all =
+                            samples.stream().map(ReplicaStatusSample::report).toList();
+                    responder.answer(HostStatusRpc.encode(
+                            HostStatusRpc.Content.of(root.id(), hosts.members(), all, catalogue.get())));
+                });
+    }
+
+    private void restart(ByteReader request, Responder responder) throws MalformedException {
+        ReplicaLifecycleManager slot = replicas.slot(request.text("group"));
+        if (!ReceiverIdCheck.accepts(request, root.id(), responder)) {
+            return;
+        }
+        if (slot == null) {
+            responder.refuse(MemberIds.nameOf(root.id()) + " knows no group of that name");
+        } else {
+            var unused = slot.restart()
+                    .thenAccept(
+                            problem -> problem.ifPresentOrElse(responder::refuse, () -> responder.answer(new byte[0])));
+        }
+    }
+
+    private void balanceLeaders(ByteReader request, Responder responder) throws MalformedException {
+        long leftNanos = request.int64("leftNanos");
+        ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
+        long deadlineNanos = clock.nanoTime() + Math.min(leftNanos, MAX_BALANCE_NANOS);
+        Reply<Integer> reply = HostRpcDispatcher.answering(
+                responder, moved -> new ByteWriter().int32(moved).toByteArray());
+        if (request.hasMore() && request.bool("ownOnly")) {
+            balancer.balanceOwn(deadlineNanos, reply);
+        } else {
+            balancer.balance(deadlineNanos, reply);
+        }
+    }
+}

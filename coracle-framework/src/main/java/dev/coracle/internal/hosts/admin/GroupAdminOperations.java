@@ -1,0 +1,61 @@
+package dev.coracle.internal.hosts.admin;
+
+import dev.coracle.Caller;
+import dev.coracle.World;
+import dev.coracle.internal.directory.ClusterIds;
+import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
+import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
+import dev.coracle.internal.hosts.replicas.ReplicaSet;
+import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import java.util.SplittableRandom;
+
+/** The components of a host that create, delete, repair, recover and restore groups. Each is thread-safe. */
+public record GroupAdminOperations(
+        GroupCreator creator,
+        GroupDeleter deleter,
+        ReplicaRepair repair,
+        SurvivingReplicaVerifier survivors,
+        GroupRecoverer recoverer,
+        RestorePlanner restores,
+        RestoredLogReceiver seeds,
+        MessageGapMonitor gaps) {
+    /**
+     * Creates the components.
+     *
+     * @param diskWorker a worker that may block on disk I/O
+     * @param seed the seed of the random number generator
+     */
+    public static GroupAdminOperations of(
+            DeferredRaftNodeReference root,
+            long clusterId,
+            GroupCatalogueUpdater editor,
+            ReplicaSet replicas,
+            GroupTypeRegistry types,
+            HostWideReplicaStorage files,
+            World.Worker diskWorker,
+            GroupAddressBook contacts,
+            Caller caller,
+            long seed) {
+        long host = root.id();
+        GroupLeaderTaskSender leaders = new GroupLeaderTaskSender(editor, replicas::routeTo);
+        // No locking is needed: all users of this generator run on the root group's worker.
+        SplittableRandom random = new SplittableRandom(seed);
+        SurvivingReplicaVerifier survivors = new SurvivingReplicaVerifier(host, editor, replicas, files, diskWorker);
+        return new GroupAdminOperations(
+                new GroupCreator(editor, replicas, types, random),
+                new GroupDeleter(editor, leaders, replicas::hasEffects),
+                new ReplicaRepair(host, editor, replicas),
+                survivors,
+                new GroupRecoverer(host, editor, survivors, contacts, caller, random),
+                new RestorePlanner(editor, types, random),
+                new RestoredLogReceiver(host, editor, replicas, files, diskWorker),
+                new MessageGapMonitor(
+                        editor,
+                        leaders,
+                        replicas::hasEffects,
+                        () -> root.leader() == host,
+                        ClusterIds.isRestored(clusterId)));
+    }
+}

@@ -1,0 +1,94 @@
+package dev.coracle.internal.hosts.members;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Combines the results from local groups and other hosts into the reply to one request to balance leaders. Thread-safe.
+ */
+public final class LeaderRebalanceResultCollector {
+    private final int parts;
+    private final Reply<Integer> reply;
+
+    // The counters below are guarded by this object's lock until the last result has arrived.
+    private int ended;
+    private int moved;
+    private int failed;
+    private @Nullable String firstFailure;
+
+    /**
+     * Creates an empty result.
+     *
+     * @param parts the number of groups and hosts whose results are expected
+     */
+    public LeaderRebalanceResultCollector(int parts, Reply<Integer> reply) {
+        this.parts = parts;
+        this.reply = reply;
+    }
+
+    public void balance(List<HostedMembershipProtocol> groups, long deadlineNanos) {
+        if (parts == 0) {
+            reply.done(0);
+        }
+        for (HostedMembershipProtocol group : groups) {
+            group.balance(
+                    deadlineNanos,
+                    ReplyCallbackFactory.of(
+                            hasMoved -> end(hasMoved ? 1 : 0, null),
+                            failure -> end(0, "\"" + group.row().name() + "\": " + failure.text())));
+        }
+    }
+
+    /**
+     * Asks another host to rebalance the leadership of the groups that it leads. This concerns only groups that have
+     * replicas on a subset of the hosts. An unreachable host is not treated as an error, because it is assumed to lead
+     * no group.
+     */
+    public void ask(GroupProcessServiceProvider root, long host, long leftNanos) {
+        String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");
+        long nanos = RetryingRequest.forwardedTimeout(leftNanos);
+        byte[] request = new ByteWriter()
+                .int64(RetryingRequest.forwardedTimeout(nanos))
+                .bool(true)
+                .toByteArray();
+        var unused = RpcClientUtils.send(
+                        root.caller(), 0, address, CallKind.BALANCE_LEADERS, request, Duration.ofNanos(nanos))
+                .thenApply(RpcClientUtils.decoding(address, answer -> new ByteReader(answer).int32("moved")))
+                .whenComplete((count, error) -> end(
+                        error == null ? count : 0,
+                        error == null || RpcClientUtils.foundNoConnection(error)
+                                ? null
+                                : "those of " + MemberIds.nameOf(host) + ": " + RpcClientUtils.text(error)));
+    }
+
+    private void end(int count, @Nullable String failure) {
+        synchronized (this) {
+            moved += count;
+            failed += failure == null ? 0 : 1;
+            firstFailure = firstFailure == null ? failure : firstFailure;
+            if (++ended < parts) {
+                return;
+            }
+        }
+        if (failed == 0) {
+            reply.done(moved);
+        } else {
+            reply.failed(ReplyCallbackFactory.failure(
+                    Failure.Kind.UNKNOWN,
+                    moved + " leaders have moved, but " + failed + " of " + parts
+                            + " groups could not be balanced, such as " + firstFailure));
+        }
+    }
+}

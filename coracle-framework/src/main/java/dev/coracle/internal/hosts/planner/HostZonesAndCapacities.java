@@ -1,0 +1,206 @@
+package dev.coracle.internal.hosts.planner;
+
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.GroupCatalogueState;
+import dev.coracle.internal.catalogue.GroupDeclaration;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaAssignment;
+import dev.coracle.internal.status.SerializablePlacementDetails.GroupSize;
+import dev.coracle.node.text.Phrase;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The information for replica placement, such as zones and capacity, that the hosts reported at about the same time.
+ *
+ * @param members the IDs of all hosts, whether or not they vote
+ * @param profiles each host's report, by host ID; unreachable hosts are missing
+ * @param zones the last known zone of each host, including unreachable ones
+ * @param older the hosts that are running but sent no report, because their version does not support placement
+ */
+public record HostZonesAndCapacities(
+        List<Long> members, Map<Long, HostPlacementInfo> profiles, Map<Long, String> zones, Set<Long> older) {
+    public HostResourceReport figuresOf(long host) {
+        HostPlacementInfo profile = profiles.get(host);
+        return profile == null ? HostResourceReport.UNKNOWN : profile.figures();
+    }
+
+    /** Returns the largest size that any host reports for a replica of the group, or empty if none does. */
+    Optional<GroupSize> reportedSize(GroupMetadata row) {
+        return row.replicas().stream()
+                .flatMap(replica ->
+                        Stream.ofNullable(figuresOf(replica.host()).sizes().get(row.id())))
+                .reduce((one, other) -> new GroupSize(
+                        Math.max(one.bytes(), other.bytes()), Math.max(one.heapBytes(), other.heapBytes())));
+    }
+
+    /** Returns a group's size. An unknown size counts as zero, so that replicas can be moved off older hosts. */
+    public GroupSize sizeOf(GroupMetadata row) {
+        return reportedSize(row).orElse(new GroupSize(0, 0));
+    }
+
+    /**
+     * Returns the progress of the replica that is being moved to a new host. Returns null if the group has no move in
+     * progress, if the new replica is already a voter, or if its host has not reported.
+     */
+    public HostResourceReport.@Nullable Arrival arrivalOf(GroupMetadata row) {
+        return figuresOf(row.target()).arrivals().get(row.id());
+    }
+
+    List<FailedReplicaMove> failures() {
+        return new TreeMap<>(profiles)
+                .values().stream()
+                        .flatMap(profile -> profile.failures().stream())
+                        .toList();
+    }
+
+    /**
+     * Returns why the target host of a group's replica move cannot take the replica, or null if it can or no move is in
+     * progress.
+     */
+    public @Nullable String troubleOfMove(GroupMetadata row) {
+        if (row.target() == 0) {
+            return null;
+        }
+        if (!answers(row.target()) || lacks(row.target(), row.traits().type()) || runs(row.target(), row)) {
+            return refusal(row.target(), row.traits().type());
+        }
+        HostResourceReport.Arrival arrival = arrivalOf(row);
+        return arrival == null
+                ? "its new replica has stopped"
+                : (arrival.givenUp() ? "" : "its new replica has stopped: ") + arrival.failure();
+    }
+
+    /**
+     * Returns the number of a group's replicas that count as full copies of its data. This excludes replicas on lost
+     * hosts, and the target replica of a move that is in progress or was undone.
+     */
+    int copies(GroupMetadata row, List<Long> voters) {
+        return (int) row.replicas().stream()
+                .filter(replica -> replica.host() != row.target() && !isLost(replica.host(), voters))
+                .filter(replica -> !(replica.leaving() && row.target() == 0 && voters.contains(replica.host())))
+                .count();
+    }
+
+    /** Returns whether a host is lost: it no longer votes, and is unreachable or removed. */
+    private boolean isLost(long host, List<Long> voters) {
+        return !voters.contains(host) && !answers(host);
+    }
+
+    /**
+     * Returns whether a group has fewer complete replicas than it should, or still lists a replica on a host that is
+     * lost.
+     */
+    public boolean missesCopy(GroupMetadata row, List<Long> voters) {
+        ReplicaAssignment assignment = row.assignment();
+        return assignment != null
+                && (copies(row, voters) < assignment.replicas()
+                        || row.hosts().stream().anyMatch(host -> isLost(host, voters)));
+    }
+
+    public boolean answers(long host) {
+        return profiles.containsKey(host);
+    }
+
+    public String zoneOf(long host) {
+        return zones.getOrDefault(host, "");
+    }
+
+    /** Returns whether a host has responded and does not have the given type. */
+    public boolean lacks(long host, String type) {
+        HostPlacementInfo profile = profiles.get(host);
+        return profile != null && !profile.types().containsKey(type);
+    }
+
+    /**
+     * Returns whether a host may be able to take a replica of the given group type later. This is true if the host is
+     * unreachable, or if it has capacity but has not registered the group type.
+     */
+    boolean mayTakeLater(long host, String type) {
+        HostPlacementInfo profile = profiles.get(host);
+        return profile == null || (lacks(host, type) && profile.shortage().isEmpty());
+    }
+
+    /** Returns the ID of the host that reports leading the group, or 0 if none does. */
+    public long leaderOf(GroupMetadata row) {
+        for (var replica : row.replicas()) {
+            HostPlacementInfo profile = profiles.get(replica.host());
+            if (profile != null && profile.leading().contains(row.id())) {
+                return replica.host();
+            }
+        }
+        return 0;
+    }
+
+    /** Returns whether a host has responded and its replica of the group has not stopped. */
+    public boolean runs(long host, GroupMetadata row) {
+        HostPlacementInfo profile = profiles.get(host);
+        return profile != null && !profile.stopped().contains(row.id());
+    }
+
+    /** Returns a sentence that says why a host cannot take a replica of a type, or null if it can. */
+    public @Nullable String refusal(long host, String type) {
+        HostPlacementInfo profile = profiles.get(host);
+        if (profile == null) {
+            return MemberIds.nameOf(host)
+                    + (older.contains(host) ? " " + Phrase.OLDER_HOST.words() : " does not answer");
+        } else if (lacks(host, type)) {
+            return MemberIds.nameOf(host) + " has no type \"" + type + "\"";
+        }
+        return profile.shortage().isEmpty() ? null : MemberIds.nameOf(host) + " has no room: " + profile.shortage();
+    }
+
+    /**
+     * Returns the hosts' declarations of the group with the given name, by host ID. Hosts that do not declare the group
+     * are omitted.
+     */
+    public SortedMap<Long, GroupDeclaration> declarers(String name) {
+        SortedMap<Long, GroupDeclaration> found = new TreeMap<>();
+        profiles.forEach((host, profile) -> profile.declarations().stream()
+                .filter(declared -> declared.name().equals(name))
+                .forEach(declared -> found.put(host, declared)));
+        return found;
+    }
+
+    /** Returns the hosts that have not responded. */
+    public List<Long> silent() {
+        return members.stream().filter(host -> !answers(host)).toList();
+    }
+
+    /**
+     * Returns the replica count that the hosts have configured for a group type. The result is empty if some host has
+     * not responded, or if the hosts that have the type disagree.
+     */
+    Optional<Integer> agreedReplicas(List<Long> hosts, String type) {
+        return profiles.keySet().containsAll(hosts)
+                ? agreed(hosts, profile -> profile.types().get(type))
+                        .filter(count -> count >= 1 && count <= GroupCatalogueState.MAX_HOSTS)
+                : Optional.empty();
+    }
+
+    /**
+     * Returns the zone in which all responding hosts want leaders to be, or an empty optional if they disagree. The
+     * zone is the empty string if they have no preference.
+     */
+    Optional<String> agreedLeaderZone(List<Long> hosts) {
+        return agreed(hosts, HostPlacementInfo::leaderZone);
+    }
+
+    private <T> Optional<T> agreed(List<Long> hosts, Function<HostPlacementInfo, @Nullable T> setting) {
+        List<T> values = hosts.stream()
+                .map(profiles::get)
+                .filter(Objects::nonNull)
+                .<T>flatMap(profile -> Optional.ofNullable(setting.apply(profile)).stream())
+                .distinct()
+                .toList();
+        return values.size() == 1 ? Optional.of(values.get(0)) : Optional.empty();
+    }
+}

@@ -1,0 +1,37 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.Member;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestOrigin;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@link RequestOrigin} for requests that the application on a host sends to one group. The host need not
+ * have a replica of that group.
+ */
+record HostRequestRouteProvider(LeaderRequestRouter route, ReplicaLifecycleManager slot, DeferredRaftNodeReference host)
+        implements RequestOrigin {
+    @Override
+    public <T extends @Nullable Object> RequestPromise<T> newPromise() {
+        return slot.threads().callbacks().newPromise();
+    }
+
+    @Override
+    public @Nullable Member leader(long id) {
+        GroupMemberAssembler<?, ?, ?> local = slot.running();
+        return local == null ? null : local.view().leader(id);
+    }
+
+    @Override
+    public boolean isHosted() {
+        return true;
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return host.failure();
+    }
+}

@@ -1,0 +1,100 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.backup.LastBackupTracker;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.effects.leader.MessageRecipientLookup;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.local.GroupStorage;
+import dev.coracle.internal.local.DeferredNetworkReference;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
+import dev.coracle.internal.membership.MembershipProtocol;
+import dev.coracle.internal.request.NewMemberCompatibilityCheck;
+import dev.coracle.internal.request.ResultDecoder;
+import dev.coracle.internal.version.RaiseMinimumVersionTask;
+import dev.coracle.node.Transport;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * The services that a host provides to one of its replicas.
+ *
+ * @param root the context of the host's root group, which provides the services that all groups on the host share
+ * @param assembled supplies the replica's membership protocol, which exists only after the replica has been constructed
+ * @param network the group's view of the host's network
+ */
+record HostToReplicaServiceProvider(
+        GroupProcessServiceProvider root,
+        GroupMemberIdentity identity,
+        DialectRules dialect,
+        Supplier<MembershipProtocol> assembled,
+        RandomGenerator random,
+        GroupStorage storage,
+        GroupAddressBook contacts,
+        DeferredNetworkReference network,
+        ResultDecoder results,
+        HostedGroupVersionRequirements versions,
+        MessageRecipientLookup recipients)
+        implements GroupProcessServiceProvider {
+    @Override
+    public MembershipProtocol protocol() {
+        return assembled.get();
+    }
+
+    @Override
+    public Optional<GroupProcessServiceProvider> hostContext() {
+        return Optional.of(root);
+    }
+
+    @Override
+    public Caller caller() {
+        return network;
+    }
+
+    @Override
+    public Transport transport() {
+        return network.transport();
+    }
+
+    @Override
+    public RaiseMinimumVersionTask.Leader versionRaise() {
+        return versions;
+    }
+
+    @Override
+    public NewMemberCompatibilityCheck newcomers() {
+        return NewMemberCompatibilityCheck.NONE;
+    }
+
+    @Override
+    public List<String> identityWarnings() {
+        return root.identityWarnings();
+    }
+
+    @Override
+    public List<String> certificateWarnings() {
+        return root.certificateWarnings();
+    }
+
+    @Override
+    public Optional<Instant> certificateExpiry() {
+        return root.certificateExpiry();
+    }
+
+    @Override
+    public LastBackupTracker lastBackup() {
+        return root.lastBackup();
+    }
+
+    @Override
+    public void disconnect() {
+        network.close();
+    }
+
+    /** Does nothing, because the host, not the replica, sends backups to clients and aborts them when it stops. */
+    @Override
+    public void closeBackups() {}
+}

@@ -1,0 +1,135 @@
+package dev.coracle.internal.hosts.replicas;
+
+import dev.coracle.Caller;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.catalogue.GroupMetadata;
+import dev.coracle.internal.catalogue.ReplicaMetadata;
+import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.command.StateMachineCallTask;
+import dev.coracle.internal.effects.leader.DeliverMessagesTask;
+import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
+import dev.coracle.internal.local.GroupAddressBook;
+import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.RequestRetryQueue;
+import dev.coracle.internal.request.RetryingRequest;
+import dev.coracle.internal.route.GroupLeaderHostLocator;
+import dev.coracle.internal.route.InProcessRpcCaller;
+import dev.coracle.internal.route.MonitoredPeer;
+import dev.coracle.internal.route.MonitoredPeerRegistry;
+import dev.coracle.internal.route.RequestDestination;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.RpcClientUtils;
+import dev.coracle.node.Failure;
+import dev.coracle.raft.RawNode;
+import dev.coracle.transport.grpc.CallHandler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes the requests of a host's own client through the local replica while that is running, and otherwise through
+ * other hosts.
+ */
+final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
+    private final ReplicaLifecycleManager slot;
+    private final long ownHost;
+    private final GroupAddressBook contacts;
+    private final MonitoredPeerRegistry peers;
+
+    LocalReplicaPreferringLeaderLocator(
+            ReplicaLifecycleManager slot,
+            long ownHost,
+            GroupAddressBook contacts,
+            MonitoredPeerRegistry peers,
+            RequestRetryQueue parked) {
+        super(slot.name(), peers.sender, parked);
+        this.slot = slot;
+        this.ownHost = ownHost;
+        this.contacts = contacts;
+        this.peers = peers;
+    }
+
+    @Override
+    public @Nullable RequestDestination locate(RetryingRequest<?> attempt, long nowNanos) {
+        GroupMemberAssembler<?, ?, ?> local = slot.serving();
+        GroupMetadata row = slot.row();
+        LeaderTask<?> task = attempt.task();
+        if (slot.isDeleted()) {
+            attempt.giveUp(ReplyCallbackFactory.refused(slot.status().whyNotRunning()));
+            return null;
+        } else if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
+            attempt.failed(
+                    ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, slot.status().whyNotRunning()));
+            return null;
+        } else if (task instanceof DeliverMessagesTask deliver
+                && deliver.delivery().recipientCluster() != row.clusterId()) {
+            // The recipient group has been replaced by another group with the same name. Check this on the sending
+            // side, because a receiving host of an older version (format level 7) would not notice.
+            attempt.giveUp(ReplyCallbackFactory.refused("the recipient has been replaced"));
+            return null;
+        } else if (local == null || isAlwaysEncoded(task)) {
+            return choose(attempt, nowNanos, row);
+        } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
+            // Encode the task and send it to the local replica, as a remote client would. A REQUIRE_VERSION task can
+            // run only after it has been decoded. A built-in service, such as the store, needs this path in order to
+            // check each command.
+            return toHost(ownHost, peers.local(), row, true);
+        }
+        local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
+        return null;
+    }
+
+    /**
+     * Returns whether a task must be encoded and decoded even if the leader is in this process. Such a task needs
+     * objects from the leader, and receives them only when the leader decodes it.
+     */
+    private static boolean isAlwaysEncoded(LeaderTask<?> task) {
+        return task instanceof QueryTask<?>
+                || task instanceof StateMachineCallTask<?>
+                || task instanceof DeliverMessagesTask
+                || task instanceof OutboxAdminTask
+                || task instanceof OutboxAndTimerQueryTask<?>;
+    }
+
+    @Override
+    public long leader() {
+        GroupMemberAssembler<?, ?, ?> local = slot.serving();
+        long leader = local == null ? RawNode.NONE : local.node().leader();
+        return leader == RawNode.NONE ? super.leader() : ReplicaMetadata.hostOf(leader);
+    }
+
+    @Override
+    protected @Nullable MonitoredPeer peer(long host) {
+        if (host == ownHost) {
+            return slot.serving() == null ? null : peers.local();
+        }
+        String address = host == 0 ? null : contacts.addressOf(host);
+        return address == null ? null : peers.of(host, 0, address);
+    }
+
+    @Override
+    protected Caller caller(MonitoredPeer peer) {
+        return peer.isLocal() ? new InProcessRpcCaller(this::localCalls) : super.caller(peer);
+    }
+
+    private @Nullable CallHandler localCalls() {
+        GroupMemberAssembler<?, ?, ?> local = slot.running();
+        return local == null
+                ? null
+                : new ReplicaCallHandler(
+                        local.calls(), local.node(), slot.threads().queue(), () -> false);
+    }
+
+    /**
+     * Does nothing. This locator needs no leader lookup, because it learns the leader from the local replica and from
+     * other hosts' refusals.
+     */
+    @Override
+    protected void lookUp() {}
+
+    @Override
+    protected String explain(Throwable error, MonitoredPeer peer) {
+        return (slot.concernsHost() && slot.running() == null ? slot.status().whyNotRunning() + "; " : "")
+                + RpcClientUtils.text(error);
+    }
+}

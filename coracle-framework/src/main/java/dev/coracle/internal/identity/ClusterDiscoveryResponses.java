@@ -1,0 +1,131 @@
+package dev.coracle.internal.identity;
+
+import dev.coracle.internal.identity.BootstrapProbeResult.Empty;
+import dev.coracle.internal.identity.BootstrapProbeResult.Founder;
+import dev.coracle.internal.identity.BootstrapProbeResult.InCluster;
+import dev.coracle.internal.identity.BootstrapProbeResult.OlderMember;
+import dev.coracle.internal.identity.BootstrapProbeResult.Unknown;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The responses from one poll in which a {@link BootstrapDiscovery} asks the other processes whether they are empty or
+ * belong to a cluster.
+ *
+ * @param self the response that the local process gives
+ * @param ignoredCluster the ID of a cluster that the operator has declared unrelated, or 0
+ * @param answers the responses by address. Includes every initial member, even the local process
+ */
+record ClusterDiscoveryResponses(Empty self, long ignoredCluster, Map<String, BootstrapProbeResult> answers) {
+    private List<String> founders() {
+        return self.configuration().addresses();
+    }
+
+    /**
+     * Returns whether a responding member belongs to the cluster that this process is configured for. Besides having
+     * the right cluster name, the member must know this process's address or that of an initial member. This guards
+     * against a host name that temporarily resolves to an unrelated process.
+     */
+    boolean isOurs(InCluster member) {
+        return member.clusterId() != ignoredCluster
+                && member.configuration()
+                        .clusterName()
+                        .equals(self.configuration().clusterName())
+                && Stream.concat(member.peers().stream(), member.configuration().addresses().stream())
+                        .anyMatch(address -> founders().contains(address) || address.equals(self.address()));
+    }
+
+    /** Returns the responses from members of this cluster, by address. */
+    Map<String, InCluster> members() {
+        Map<String, InCluster> members = new LinkedHashMap<>();
+        answers.forEach((address, answer) -> {
+            if (answer instanceof InCluster member && isOurs(member)) {
+                members.put(address, member);
+            }
+        });
+        return members;
+    }
+
+    /** Returns the addresses of the responding {@link #members}, grouped by their hexadecimal cluster ID. */
+    Map<String, List<String>> clusters() {
+        Map<String, List<String>> clusters = new LinkedHashMap<>();
+        members()
+                .forEach((address, member) -> clusters.computeIfAbsent(
+                                Long.toHexString(member.clusterId()), id -> new ArrayList<>())
+                        .add(address));
+        return clusters;
+    }
+
+    /**
+     * Returns the addresses through which this process can join the existing cluster. Only the configured addresses and
+     * those in {@code laterPods} are considered. Addresses that were learned from incoming calls are not trusted.
+     *
+     * <p>Members that run an older version are returned only if no member with a newer version has responded. Older
+     * members do not report their cluster's ID, so they might belong to a second cluster that was bootstrapped by
+     * mistake.
+     */
+    List<String> joinAddresses(Collection<String> laterPods) {
+        List<String> known = members().keySet().stream()
+                .filter(address -> founders().contains(address) || laterPods.contains(address))
+                .toList();
+        return known.isEmpty()
+                ? founders().stream()
+                        .filter(address -> answers.get(address) instanceof OlderMember)
+                        .toList()
+                : known;
+    }
+
+    /**
+     * Returns the reasons why this process must not bootstrap a cluster yet. There is one message for each address
+     * whose response prevents bootstrapping.
+     */
+    List<String> obstacles(Collection<String> suspects) {
+        List<String> obstacles = new ArrayList<>();
+        answers.forEach((address, answer) -> {
+            String obstacle =
+                    founders().contains(address) || suspects.contains(address) || answer instanceof OlderMember
+                            ? obstacle(address, answer)
+                            : "";
+            if (!obstacle.isEmpty()) {
+                obstacles.add(address + " (" + obstacle + ")");
+            }
+        });
+        return obstacles;
+    }
+
+    private String obstacle(String address, BootstrapProbeResult answer) {
+        if (answer instanceof Unknown unknown) {
+            return unknown.reason();
+        }
+        if (answer instanceof InCluster member) {
+            return "a member of the cluster \"" + member.configuration().clusterName() + "\" with the id "
+                    + Long.toHexString(member.clusterId()) + " and the members " + member.peers();
+        }
+        if (!(answer instanceof Empty empty)) {
+            return "a member of an older version";
+        }
+        if (!empty.address().equals(address)) {
+            return "the process there advertises " + empty.address() + ", which must be spelled as in the list";
+        }
+        if (!empty.configuration().equals(self.configuration())) {
+            return "it has other settings: the name \"" + empty.configuration().clusterName() + "\" and the founders "
+                    + empty.configuration().addresses();
+        }
+        return empty.objection();
+    }
+
+    /** Returns the initial members that reported an empty data directory. */
+    List<Founder> emptyFounders() {
+        List<Founder> empties = new ArrayList<>();
+        for (String address : founders()) {
+            if (answers.get(address) instanceof Empty empty) {
+                empties.add(new Founder(address, empty.incarnation()));
+            }
+        }
+        return empties;
+    }
+}

@@ -1,0 +1,79 @@
+package dev.coracle.internal.local;
+
+import dev.coracle.Caller;
+import dev.coracle.Network;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.node.Transport;
+import dev.coracle.transport.grpc.RaftServiceClient;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A holder for a {@link Network} that is set later. Components that handle incoming calls use this holder, because they
+ * must be created before the port is opened.
+ */
+public final class DeferredNetworkReference implements Caller {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private volatile @Nullable Network network;
+
+    public void set(Network bound) {
+        network = bound;
+    }
+
+    /** Returns the network. Must not be called before the port is open. */
+    public Network get() {
+        return Objects.requireNonNull(network);
+    }
+
+    public Transport transport() {
+        return Objects.requireNonNull(network).transport();
+    }
+
+    public void setPeer(long peer, String address) {
+        Network bound = network;
+        if (bound == null) {
+            return; // A peer can call in before the method that binds the port has returned.
+        }
+        try {
+            bound.transport().setPeer(peer, address);
+        } catch (IllegalArgumentException e) {
+            // Only warn: an invalid address in the log must not stop the members that apply the entry.
+            LOG.warn("{} cannot be reached: {}", MemberIds.nameOf(peer), e.getMessage());
+        }
+    }
+
+    @Override
+    public CompletableFuture<byte[]> call(String address, int kind, byte[] request, Duration timeout) {
+        return Objects.requireNonNull(network).call(address, kind, request, timeout);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> call(long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return Objects.requireNonNull(network).call(clusterId, address, kind, request, timeout);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> callInBundle(
+            long clusterId, String address, int kind, byte[] request, Duration timeout) {
+        return Objects.requireNonNull(network).callInBundle(clusterId, address, kind, request, timeout);
+    }
+
+    @Override
+    public RaftServiceClient raftService(String address) {
+        return Objects.requireNonNull(network).raftService(address);
+    }
+
+    @Override
+    public void close() {
+        Network bound = network;
+        if (bound != null) {
+            bound.close();
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.backup.SnapshotTaker;
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.base.ProtocolErrorPhrase;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
+import dev.coracle.internal.effects.leader.ClockSkewMonitor;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.request.LeaderTaskCodec;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.rpc.ClusterIdentity;
+import dev.coracle.internal.rpc.MemberList;
+import dev.coracle.internal.rpc.ReceiverIdCheck;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.status.MemberStatusProvider;
+import dev.coracle.internal.status.MemberStatusRpc;
+import dev.coracle.internal.verify.LocalStateDigester;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/** Routes each incoming call that concerns a group to the component that handles it. */
+public final class GroupRpcDispatcher {
+    private final GroupMemberIdentity identity;
+    private final DeferredRaftNodeReference node;
+    private final MembershipAndLeaderTracker view;
+    private final LeaderTaskRpcHandler<?, ?> tasks;
+    private final MemberStatusProvider localStatus;
+    private final SnapshotTaker snapshots;
+    private final LocalStateDigester digest;
+    private final ClockSkewMonitor clocks;
+    private final ChecksumMismatchResolver changes;
+    private final World.Worker worker;
+    private final MemberClockAndTimeouts timing;
+
+    GroupRpcDispatcher(
+            GroupMemberIdentity identity,
+            DeferredRaftNodeReference node,
+            MembershipAndLeaderTracker view,
+            LeaderTaskRpcHandler<?, ?> tasks,
+            MemberStatusProvider localStatus,
+            SnapshotTaker snapshots,
+            LocalStateDigester digest,
+            ClockSkewMonitor clocks,
+            ChecksumMismatchResolver changes,
+            World.Worker worker,
+            MemberClockAndTimeouts timing) {
+        this.identity = identity;
+        this.node = node;
+        this.view = view;
+        this.tasks = tasks;
+        this.localStatus = localStatus;
+        this.snapshots = snapshots;
+        this.digest = digest;
+        this.clocks = clocks;
+        this.changes = changes;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /** Refuses a call whose request is invalid. */
+    public static void refuse(int kind, Exception invalid, Responder responder) {
+        responder.refuse(ProtocolErrorPhrase.UNREADABLE_CALL.words(kind) + invalid.getMessage());
+    }
+
+    /** Handles a call. If this method throws, no response has been sent. */
+    public void handle(long from, int kind, byte[] request, Responder responder) {
+        try {
+            dispatch(from, kind, request, responder);
+        } catch (CommandRefusedException e) {
+            responder.answer(
+                    LeaderTaskCodec.failure(ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+        } catch (MalformedException | IllegalArgumentException e) {
+            refuse(kind, e, responder);
+        }
+    }
+
+    private void dispatch(long from, int kind, byte[] request, Responder responder) throws MalformedException {
+        ByteReader in = new ByteReader(request);
+        switch (CallKind.of(kind)) {
+            case AWAIT_APPLIED -> whenApplied(in, responder, () -> confirmApplied(responder));
+            case AGREEMENT -> whenApplied(in, responder, () -> responder.answer(changes.answer()));
+            case SNAPSHOT -> withDeadline(in, responder, deadlineNanos -> snapshot(deadlineNanos, responder));
+            case TRY_PIN -> withDeadline(in, responder, deadlineNanos -> tryPin(deadlineNanos, responder));
+            case MEMBERS -> members(responder);
+            case TIME -> responder.answer(clocks.answer());
+            case STATUS -> {
+                if (ReceiverIdCheck.accepts(in, node.id(), responder)) {
+                    status(responder);
+                }
+            }
+            case DIGEST -> responder.answer(digest.handle(request));
+            default -> tasks.handle(from, kind, in, responder);
+        }
+    }
+
+    private void tryPin(long deadlineNanos, Responder responder) {
+        node.readAt(0, deadlineNanos, orRefusal(responder, applied -> {
+            if (!digest.tryPin(() -> responder.answer(new byte[0]))) {
+                responder.refuse(MemberIds.nameOf(node.id()) + " is writing a snapshot");
+            }
+        }));
+    }
+
+    private void status(Responder responder) {
+        localStatus.status(
+                timing.requestDeadlineNanos(),
+                orRefusal(
+                        responder,
+                        status -> worker.execute(
+                                () -> responder.answer(MemberStatusRpc.encode(localStatus.report(status))))));
+    }
+
+    private void members(Responder responder) {
+        if (identity.dialect() != Dialect.NATIVE) {
+            responder.refuse("a cluster of raft-rs's dialect does not support this kind of client");
+            return;
+        }
+        MemberList list = new MemberList(
+                node.leader(),
+                view.members(),
+                new ClusterIdentity(identity.clusterId(), identity.clusterName()),
+                tasks.wrapsResults(),
+                identity.kind(),
+                node.term(),
+                tasks.slowQuery(),
+                digest.isPinning());
+        responder.answer(list.encode());
+    }
+
+    /**
+     * Reads a log index and a deadline from a request, and runs {@code answer} on the applier thread once the entry at
+     * that index has been applied.
+     */
+    private void whenApplied(ByteReader in, Responder responder, Runnable answer) throws MalformedException {
+        long index = in.int64("index");
+        Reply<Long> reply = ReplyCallbackFactory.of(
+                applied -> answer.run(),
+                failure -> responder.unknown(
+                        MemberIds.nameOf(node.id()) + " has not applied " + index + ": " + failure.text()));
+        withDeadline(in, responder, deadlineNanos -> node.readAt(index, deadlineNanos, reply));
+    }
+
+    private void confirmApplied(Responder responder) {
+        if (changes.delaysPromotion()) {
+            responder.unknown(MemberIds.nameOf(node.id()) + ": " + ChecksumMismatchResolver.UNREADY);
+        } else {
+            responder.answer(new byte[0]);
+        }
+    }
+
+    private void snapshot(long deadlineNanos, Responder responder) {
+        snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
+            // Append "true", so that the caller can tell this response from an older version's response, which ends
+            // after the index.
+            responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
+        }));
+    }
+
+    /**
+     * Reads the timeout and the receiver ID at the end of a request. If the call is addressed to this member, passes
+     * the deadline to {@code next}.
+     */
+    private void withDeadline(ByteReader in, Responder responder, LongConsumer next) throws MalformedException {
+        long leftNanos = in.int64("leftNanos");
+        ByteReader.require(leftNanos > 0, "leftNanos", leftNanos + " must be greater than 0");
+        long deadlineNanos = timing.nanoTime() + Math.min(leftNanos, LeaderTaskRpcHandler.MAX_TIMEOUT_NANOS);
+        if (ReceiverIdCheck.accepts(in, node.id(), responder)) {
+            next.accept(deadlineNanos);
+        }
+    }
+
+    private static <T> Reply<T> orRefusal(Responder responder, Consumer<T> next) {
+        return ReplyCallbackFactory.of(next, failure -> responder.refuse(failure.text()));
+    }
+}

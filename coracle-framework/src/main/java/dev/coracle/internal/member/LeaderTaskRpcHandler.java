@@ -1,0 +1,304 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Codec;
+import dev.coracle.effects.DecidingStateMachine;
+import dev.coracle.effects.Once;
+import dev.coracle.internal.application.ApplicationCodeInvoker;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.command.AwaitLeaderTask;
+import dev.coracle.internal.command.CloseSessionTask;
+import dev.coracle.internal.command.IdempotentProposeTask;
+import dev.coracle.internal.command.OpenSessionTask;
+import dev.coracle.internal.command.ProposeTask;
+import dev.coracle.internal.command.ProposeReturningLogIndexTask;
+import dev.coracle.internal.command.QueryRunner;
+import dev.coracle.internal.command.QueryTask;
+import dev.coracle.internal.command.ProposeInSessionTask;
+import dev.coracle.internal.command.StateMachineCallTask;
+import dev.coracle.internal.effects.leader.DeliverMessagesTask;
+import dev.coracle.internal.effects.leader.InterGroupMessageReceiver;
+import dev.coracle.internal.effects.leader.InterGroupMessageBatch;
+import dev.coracle.internal.effects.leader.LeaderCallBatchProcessor;
+import dev.coracle.internal.effects.leader.OutboxAdminRequestHandler;
+import dev.coracle.internal.effects.leader.OutboxAdminTask;
+import dev.coracle.internal.effects.leader.OutboxAndTimerQueryTask;
+import dev.coracle.internal.effects.state.OutboxAndTimerLogEntry;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.membership.AnnounceAddressTask;
+import dev.coracle.internal.membership.ChangeMembersTask;
+import dev.coracle.internal.membership.JoinTask;
+import dev.coracle.internal.membership.LeaveJointConsensusTask;
+import dev.coracle.internal.membership.RemoveLostHostTask;
+import dev.coracle.internal.membership.RemoveMemberTask;
+import dev.coracle.internal.membership.ReserveMemberIdTask;
+import dev.coracle.internal.membership.RoleChangeTask;
+import dev.coracle.internal.membership.TransferLeadershipTask;
+import dev.coracle.internal.records.NullableCodec;
+import dev.coracle.internal.request.FetchResultSchemaTask;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskCodec;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.request.LongPollResponseCallback;
+import dev.coracle.internal.request.MemberToLeaderRequestRouter;
+import dev.coracle.internal.request.RequestDeadlineWatchdog;
+import dev.coracle.internal.request.SessionCommandCallback;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.internal.settings.CommandAppendPreconditions;
+import dev.coracle.internal.settings.MemberConfiguration;
+import dev.coracle.internal.state.EntryEnvelope;
+import dev.coracle.internal.state.LogFormat;
+import dev.coracle.internal.version.CommandVersionGate;
+import dev.coracle.node.Failure;
+import dev.coracle.node.Reply;
+import dev.coracle.transport.grpc.CallHandler.Responder;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles the tasks that other members and clients send. It performs them if this member is the leader, and otherwise
+ * relays or refuses them.
+ */
+final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
+    /** The upper limit for a timeout that a caller requests. */
+    static final long MAX_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    /**
+     * The time limit for decoding and validating a command that its client retries automatically. If the limit is
+     * exceeded, the command is refused. Decoding and validating block the client's connection. After two seconds
+     * without a response, the client would send the command to other members and block their connections too, so the
+     * limit is shorter than that.
+     */
+    private static final long MAX_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1400);
+
+    private record SlowCheck(long deadlineNanos, Responder responder) implements RequestDeadlineWatchdog.Request {
+        @Override
+        public void overran() {
+            responder.answer(LeaderTaskCodec.failure(ReplyCallbackFactory.failure(
+                    Failure.Kind.OVERLOADED,
+                    "the codec or the command check did not return in time; they must not block")));
+        }
+    }
+
+    private final MemberConfiguration<C, R, ?> settings;
+    private final LogFormat format;
+    private final Codec<C> commands;
+    private final DeferredRaftNodeReference node;
+    private final Supplier<@Nullable LeaderTaskContext> context;
+    private final MemberToLeaderRequestRouter route;
+    private final CommandVersionGate gate;
+    private final QueryRunner<C, R> queries;
+    private final @Nullable LeaderCallBatchProcessor<C, R> decisions;
+    private final InterGroupMessageReceiver<?> messages;
+    private final OutboxAdminRequestHandler effects;
+
+    LeaderTaskRpcHandler(
+            MemberConfiguration<C, R, ?> settings,
+            LogFormat format,
+            DeferredRaftNodeReference node,
+            Supplier<@Nullable LeaderTaskContext> context,
+            MemberToLeaderRequestRouter route,
+            CommandVersionGate gate,
+            QueryRunner<C, R> queries,
+            @Nullable LeaderCallBatchProcessor<C, R> decisions,
+            InterGroupMessageReceiver<?> messages,
+            OutboxAdminRequestHandler effects) {
+        this.settings = settings;
+        this.format = format;
+        this.commands = format.commandCodec(settings.commands);
+        this.node = node;
+        this.context = context;
+        this.route = route;
+        this.gate = gate;
+        this.queries = queries;
+        this.decisions = decisions;
+        this.messages = messages;
+        this.effects = effects;
+    }
+
+    /** Returns whether the results in responses are wrapped by {@code Codec.nullable}. */
+    boolean wrapsResults() {
+        return settings.results instanceof NullableCodec;
+    }
+
+    /**
+     * Returns the fingerprint (a hash) of the request that the state machine is taking long to process, or 0 if there
+     * is none. The request is either a query or a call to a {@code DecidingStateMachine}. See
+     * {@link QueryRunner#slowQuery}.
+     */
+    long slowQuery() {
+        long call = decisions == null ? 0 : decisions.slowCall();
+        return call != 0 ? call : queries.slowQuery();
+    }
+
+    void handle(long from, int kind, ByteReader in, Responder responder) throws MalformedException {
+        LeaderTaskCodec.Head head = LeaderTaskCodec.Head.read(in);
+        switch (CallKind.of(kind)) {
+            case PROPOSE -> {
+                byte[] data = in.rest();
+                CommandAppendPreconditions needed = check(data);
+                perform(head, new ProposeTask<>(data, needed, settings.results), needed, responder);
+            }
+            case PROPOSE_WITH_INDEX -> {
+                byte[] data = in.rest();
+                CommandAppendPreconditions needed = check(data);
+                perform(head, new ProposeReturningLogIndexTask<>(data, needed, settings.results), needed, responder);
+            }
+            case PROPOSE_IN_SESSION -> {
+                byte[] data = in.rest();
+                CommandAppendPreconditions needed = checkInTime(commandInSession(data), responder);
+                if (needed != null) {
+                    perform(head, new ProposeInSessionTask<>(data, needed, settings.results), needed, responder);
+                }
+            }
+            case PROPOSE_WITH_KEY -> {
+                byte[] data = in.rest();
+                CommandAppendPreconditions ofCommand = checkInTime(commandWithKey(data), responder);
+                if (ofCommand != null) {
+                    CommandAppendPreconditions needed = ofCommand.withKey();
+                    perform(head, new IdempotentProposeTask<>(data, needed, settings.results), needed, responder);
+                }
+            }
+            default -> perform(head, task(from, kind, in), CommandAppendPreconditions.USUAL, responder);
+        }
+    }
+
+    /** Checks that entry data from the network is a valid command, and returns the command's requirements. */
+    private CommandAppendPreconditions check(byte[] data) throws MalformedException {
+        if (!(format.decode(data) instanceof EntryEnvelope.Command command)) {
+            throw new MalformedException("command", "must be an application command");
+        }
+        return ApplicationCodeInvoker.check(command.payload(), commands, settings::checkCommand);
+    }
+
+    /**
+     * Decodes and validates a command within a time limit, and returns the preconditions for appending it to the log.
+     * If the limit is exceeded, the sender has already been sent a refusal, and this method returns null.
+     */
+    private @Nullable CommandAppendPreconditions checkInTime(byte[] command, Responder responder) {
+        SlowCheck check = new SlowCheck(route.nanoTime() + MAX_CHECK_NANOS, responder);
+        route.overruns().enter(check);
+        CommandAppendPreconditions needed;
+        boolean inTime;
+        try {
+            needed = ApplicationCodeInvoker.check(command, commands, settings::checkCommand);
+        } finally {
+            inTime = route.overruns().exit(check);
+        }
+        return inTime ? needed : null;
+    }
+
+    private static byte[] commandInSession(byte[] data) throws MalformedException {
+        if (!(EntryEnvelope.decode(data) instanceof EntryEnvelope.InSession command)) {
+            throw new MalformedException("command", "must be a session command");
+        }
+        return command.payload();
+    }
+
+    private static byte[] commandWithKey(byte[] data) throws MalformedException {
+        if (!(OutboxAndTimerLogEntry.decode(data) instanceof OutboxAndTimerLogEntry.Keyed keyed)
+                || keyed.key().length == 0
+                || keyed.key().length > Once.MAX_BYTES) {
+            throw new MalformedException("command", "must have a key of 1 to " + Once.MAX_BYTES + " bytes");
+        }
+        return keyed.command();
+    }
+
+    private LeaderTask<?> task(long from, int kind, ByteReader in) throws MalformedException {
+        return switch (CallKind.of(kind)) {
+            case JOIN_TICKET -> ReserveMemberIdTask.read(in);
+            case JOIN -> JoinTask.read(in);
+            case QUERY -> new QueryTask<>(in.rest(), settings.results, queries, false);
+            case CALL_MACHINE ->
+                new StateMachineCallTask<>(in.rest(), DecidingStateMachine.Mode.SINGLE, settings.results, decisions);
+            case ADMINISTER_MACHINE ->
+                new StateMachineCallTask<>(
+                        in.rest(), DecidingStateMachine.Mode.ADMINISTRATION, settings.results, decisions);
+            case RESULT_SHAPE -> new FetchResultSchemaTask(settings.results);
+            case ANNOUNCE -> AnnounceAddressTask.read(in);
+            case REMOVE -> RemoveMemberTask.read(in);
+            case REMOVE_LOST -> RemoveLostHostTask.read(in);
+            case LEAVE_JOINT -> new LeaveJointConsensusTask();
+            case AWAIT_LEADER -> new AwaitLeaderTask();
+            case TRANSFER -> TransferLeadershipTask.read(in);
+            case CHANGE_MEMBERS -> ChangeMembersTask.read(in, from);
+            case CHANGE_ROLES -> RoleChangeTask.read(in);
+            case OPEN_SESSION -> OpenSessionTask.read(in);
+            case REQUIRE_VERSION -> gate.readTask(in);
+            case CLOSE_SESSION -> CloseSessionTask.read(in);
+            case DELIVER -> new DeliverMessagesTask(InterGroupMessageBatch.read(in), messages);
+            case EFFECTS -> OutboxAdminTask.read(in, effects);
+            case INQUIRE_EFFECTS -> OutboxAndTimerQueryTask.read(in, effects.state());
+            default -> throw new MalformedException("kind", kind + " is not known here");
+        };
+    }
+
+    private <T extends @Nullable Object> void perform(
+            LeaderTaskCodec.Head head, LeaderTask<T> task, CommandAppendPreconditions needed, Responder responder) {
+        long deadlineNanos = route.nanoTime() + Math.min(head.leftNanos(), MAX_TIMEOUT_NANOS);
+        Reply<T> reply = new EncodingReply<>(task, deadlineNanos, responder);
+        LeaderTaskContext local = context.get();
+        if (local == null) {
+            reply.failed(node.notRunning());
+        } else if (head.relayed() && local.node().view().leader() != node.id()) {
+            if (task.isReadOnly()) {
+                // This query will be forwarded to the leader, and only the leader knows whether it is a long poll. So
+                // assume that the response may take a long time.
+                responder.waits();
+            }
+            gate.pass(needed.version(), deadlineNanos, reply, () -> {
+                long leader = node.leader();
+                var unused = route.relay(task, local, Math.max(1, deadlineNanos - route.nanoTime()))
+                        .thenAccept(answer -> responder.answer(
+                                head.namesLeader() ? new LeaderTaskCodec.Relayed(leader, answer).encode() : answer));
+            });
+        } else if (local.node().view().leader() != node.id()) {
+            // This node is not the leader. Tell the caller which node is, so that the caller can retry there.
+            reply.failed(local.notLeader(node.leader()));
+        } else {
+            gate.pass(needed.version(), deadlineNanos, reply, () -> task.perform(local, deadlineNanos, reply));
+        }
+    }
+
+    /** Sends a task's outcome to its remote caller. */
+    private final class EncodingReply<T extends @Nullable Object>
+            implements SessionCommandCallback<T>, LongPollResponseCallback {
+        private final LeaderTask<T> task;
+        private final long deadlineNanos;
+        private final Responder responder;
+
+        EncodingReply(LeaderTask<T> task, long deadlineNanos, Responder responder) {
+            this.task = task;
+            this.deadlineNanos = deadlineNanos;
+            this.responder = responder;
+        }
+
+        @Override
+        public void done(T result) {
+            byte[] answer = LeaderTaskCodec.result(task, result, settings.group);
+            if (task.kind() == CallKind.QUERY) {
+                responder.answerOrRepeat(answer, Duration.ofNanos(deadlineNanos - route.nanoTime()));
+            } else {
+                responder.answer(answer);
+            }
+        }
+
+        @Override
+        public void refusedByLog(Failure refusal) {
+            responder.answer(LeaderTaskCodec.refusalByLog(refusal));
+        }
+
+        @Override
+        public void failed(Failure failure) {
+            responder.answer(LeaderTaskCodec.failure(failure));
+        }
+
+        @Override
+        public void waits() {
+            responder.waits();
+        }
+    }
+}

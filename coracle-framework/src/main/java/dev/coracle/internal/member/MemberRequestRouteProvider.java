@@ -1,0 +1,50 @@
+package dev.coracle.internal.member;
+
+import dev.coracle.Member;
+import dev.coracle.RaftException;
+import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.future.RequestPromise;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.request.LeaderRequestRouter;
+import dev.coracle.internal.request.RequestOrigin;
+import dev.coracle.internal.status.MemberEventCounters;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives the code that tracks an application's requests access to a member: its route to the leader, its callback
+ * dispatcher and its failure counters.
+ */
+record MemberRequestRouteProvider(
+        LeaderRequestRouter route,
+        CallbackDispatcher callbacks,
+        DeferredRaftNodeReference node,
+        MembershipAndLeaderTracker view,
+        MemberEventCounters counters,
+        boolean isHosted)
+        implements RequestOrigin {
+    @Override
+    public <T extends @Nullable Object> RequestPromise<T> newPromise() {
+        return callbacks.newPromise();
+    }
+
+    @Override
+    public @Nullable Member leader(long hint) {
+        return view.leader(hint);
+    }
+
+    @Override
+    public @Nullable Throwable failure() {
+        return node.failure();
+    }
+
+    @Override
+    public void commandFailed(RaftException.Kind kind) {
+        counters.commandFailed(kind);
+    }
+
+    @Override
+    public void readFailed() {
+        counters.readFailed();
+    }
+}

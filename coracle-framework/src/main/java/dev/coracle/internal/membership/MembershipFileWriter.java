@@ -1,0 +1,133 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.World;
+import dev.coracle.codec.Dialect;
+import dev.coracle.internal.base.FrameworkLogging;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.directory.ClusterIdentityFile;
+import dev.coracle.internal.directory.DataDirectory;
+import dev.coracle.internal.local.MemberAddressTracker;
+import dev.coracle.internal.local.MemberLifecycle;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.state.MemberTable;
+import dev.coracle.internal.state.ReplicatedState;
+import dev.coracle.node.StorageException;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes the applied membership to the cluster file, so that a restarted member can find the other members. */
+public final class MembershipFileWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
+
+    private final DeferredRaftNodeReference node;
+    private final ReplicatedState<?, ?> replica;
+    private final DataDirectory directory;
+    private final MemberAddressTracker contacts;
+    private final MemberLifecycle lifecycle;
+    private final World.Worker worker;
+    private final MemberClockAndTimeouts timing;
+
+    private final AtomicBoolean persisting = new AtomicBoolean();
+
+    private final CompletableFuture<VoidResult> membershipApplied = new CompletableFuture<>();
+
+    /** Whether the last write failed because the disk was full. Accessed only by the worker thread. */
+    private boolean waitsForRoom;
+
+    public MembershipFileWriter(
+            DeferredRaftNodeReference node,
+            ReplicatedState<?, ?> replica,
+            DataDirectory directory,
+            MemberAddressTracker contacts,
+            MemberLifecycle lifecycle,
+            World.Worker worker,
+            MemberClockAndTimeouts timing) {
+        this.node = node;
+        this.replica = replica;
+        this.directory = directory;
+        this.contacts = contacts;
+        this.lifecycle = lifecycle;
+        this.worker = worker;
+        this.timing = timing;
+    }
+
+    /** Returns a future that completes when both the local log and the cluster file record this node as a member. */
+    public CompletableFuture<VoidResult> membershipApplied() {
+        return membershipApplied;
+    }
+
+    /** Schedules a write of the current membership. */
+    public void persistSoon(RootMembershipProtocol protocol) {
+        // Coalesce writes. Each write uses the latest state, so one write after the last change is enough.
+        if (persisting.compareAndSet(false, true)) {
+            worker.execute(() -> persist(protocol));
+        }
+    }
+
+    private void persist(RootMembershipProtocol protocol) {
+        long id = node.id();
+        persisting.set(false);
+        // Call hasReplayed() before reading the member table. If it returns true, the table is then certain to reflect
+        // the whole log.
+        boolean replayed = node.hasReplayed();
+        MemberTable table = replica.membership().table();
+        try {
+            if (table.removed().contains(id) && !replayed) {
+                // Do not act on this member's removal until the log has been replayed. If the cluster was recovered
+                // with StoppedMember.beginNewCluster, a later entry adds the member again.
+                worker.schedule(() -> persistSoon(protocol), timing.electionNanos());
+                return;
+            }
+            if (table.removed().contains(id)) {
+                protocol.removalApplied();
+                return;
+            }
+            SortedMap<Long, String> peers = MemberIds.byId();
+            table.members().keySet().forEach(other -> {
+                String address = contacts.addressOf(other);
+                peers.put(other, address == null ? "" : address);
+            });
+            directory.change(file -> {
+                boolean joined = table.member(id) != null && file.state() == ClusterIdentityFile.State.JOINING;
+                ClusterIdentityFile.State state = joined ? ClusterIdentityFile.State.MEMBER : file.state();
+                return protocol.remember(file.withState(state).withPeers(peers), table);
+            });
+            if (table.member(id) != null) {
+                membershipApplied.complete(VoidResult.DONE);
+                protocol.announce();
+            }
+            waitsForRoom = false;
+        } catch (StorageException e) {
+            // If the disk is full, a cluster that uses Coracle's native protocol can write the cluster file later. A
+            // raftify cluster cannot, because only that file holds data such as the IDs of removed members, which its
+            // snapshots lack.
+            if (directory.isFull() && directory.member().dialect() == Dialect.NATIVE) {
+                retryLater(protocol, e);
+            } else {
+                lifecycle.fail(e);
+            }
+        }
+    }
+
+    /**
+     * Schedules another attempt to write the cluster file, and lets the member keep running. An outdated cluster file
+     * is safe, because the Raft log also records the membership.
+     */
+    private void retryLater(RootMembershipProtocol protocol, StorageException cause) {
+        if (!waitsForRoom) {
+            waitsForRoom = true;
+            LOG.warn(
+                    "{} is on a full disk, and records the list of members once there is room: {}",
+                    directory.path(),
+                    String.valueOf(cause.getCause()));
+        }
+        if (persisting.compareAndSet(false, true)) {
+            worker.schedule(() -> persist(protocol), timing.electionNanos());
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package dev.coracle.internal.membership;
+
+import dev.coracle.internal.base.GroupMemberIdentity;
+import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.base.ReplyCallbackFactory;
+import dev.coracle.internal.bytes.ByteReader;
+import dev.coracle.internal.bytes.ByteReader.MalformedException;
+import dev.coracle.internal.bytes.ByteWriter;
+import dev.coracle.internal.request.LeaderTask;
+import dev.coracle.internal.request.LeaderTaskContext;
+import dev.coracle.internal.rpc.CallKind;
+import dev.coracle.node.Reply;
+import java.util.SortedMap;
+
+/** Reserves an ID for a joining node, and returns the node's join ticket. */
+public record ReserveMemberIdTask(String clusterName, String address, long incarnation) implements LeaderTask<JoinTicket> {
+    @Override
+    public CallKind kind() {
+        return CallKind.JOIN_TICKET;
+    }
+
+    @Override
+    public boolean isIdempotent() {
+        return true; // Retrying is harmless: at worst it reserves an extra ID that is never used.
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+        out.text(clusterName).text(address).int64(incarnation);
+    }
+
+    public static ReserveMemberIdTask read(ByteReader in) throws MalformedException {
+        ReserveMemberIdTask read = new ReserveMemberIdTask(in.text("clusterName"), in.text("address"), in.int64("incarnation"));
+        in.end("ticket request");
+        return read;
+    }
+
+    @Override
+    public void perform(LeaderTaskContext local, long deadlineNanos, Reply<JoinTicket> reply) {
+        String ownName = local.identity().clusterName();
+        if (!ownName.equals(clusterName)) {
+            reply.failed(ReplyCallbackFactory.refused(
+                    "the name \"" + clusterName + "\" is not that of this cluster, \"" + ownName + "\""));
+            return;
+        }
+        local.rules()
+                .ticketId(
+                        local,
+                        address,
+                        incarnation,
+                        deadlineNanos,
+                        ReplyCallbackFactory.onDone(reply, id -> ticket(id, local, reply)));
+    }
+
+    private static void ticket(long id, LeaderTaskContext local, Reply<JoinTicket> reply) {
+        SortedMap<Long, String> peers = MemberIds.byId();
+        local.replica().membership().table().members().forEach((member, known) -> peers.put(member, known.address()));
+        GroupMemberIdentity leader = local.identity();
+        reply.done(new JoinTicket(leader.clusterId(), id, leader.id(), peers, leader.kind()));
+    }
+
+    @Override
+    public void writeResult(JoinTicket result, ByteWriter out) {
+        result.write(out);
+    }
+
+    @Override
+    public JoinTicket readResult(ByteReader in) throws MalformedException {
+        return JoinTicket.read(in);
+    }
+}

@@ -1,0 +1,71 @@
+package dev.coracle.internal.records;
+
+import dev.coracle.Codec;
+import java.lang.reflect.Type;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The implementation of {@link Codec#ofType}. A value is encoded exactly as it would be as a record component in a
+ * {@link RecordCodec}.
+ */
+@SuppressWarnings("NullAway") // NullAway misses that the value type is nullable.
+public final class GenericTypeValueCodec implements Codec.Shaped<@Nullable Object> {
+    private static final TypeEncoding VOID = new TypeEncoding.Sized<Object>(
+            (out, value) -> {
+                throw new IllegalArgumentException("a Void must be null");
+            },
+            (size, in) -> {
+                throw new IllegalArgumentException("a Void must be null");
+            });
+
+    final ResolvedJavaType type;
+    private final TypeEncoding values;
+
+    public GenericTypeValueCodec(Type generic) {
+        type = ResolvedJavaType.of(Object.class).resolve(generic);
+        TypeEncodingResolver.require(
+                !type.raw().isPrimitive(), "type: " + type.name() + " must not be primitive; use its box");
+        values = generic.equals(Void.class) ? VOID : new TypeEncodingResolver().of(type, "type");
+    }
+
+    @Override
+    public byte[] encode(@Nullable Object value) {
+        BinaryValueWriter out = new BinaryValueWriter();
+        values.write(value, out);
+        return out.toByteArray();
+    }
+
+    @Override
+    public @Nullable Object decode(byte[] bytes) {
+        return read(bytes, false);
+    }
+
+    @Override
+    public @Nullable Object decodeResult(byte[] bytes) {
+        return read(bytes, ResolvedJavaType.isComposite(type.raw()));
+    }
+
+    @Override
+    public @Nullable Object decodeResult(byte[] bytes, byte[] writersShape) {
+        return decodeResult(UnknownResultFieldStripper.trim(
+                bytes, CodecSchema.decode(writersShape), LenientResultDecoder.shapeOf(this)));
+    }
+
+    @Override
+    public byte[] shape() {
+        return LenientResultDecoder.shapeOf(this).encode();
+    }
+
+    private @Nullable Object read(byte[] bytes, boolean lenient) {
+        BinaryValueReader in = new BinaryValueReader(bytes);
+        in.mayIgnoreRest = lenient;
+        try {
+            Object value = values.read(in);
+            TypeEncodingResolver.require(in.atEnd(), "more bytes follow its end");
+            return value;
+        } catch (RuntimeException e) {
+            throw new IllegalArgumentException(
+                    type.raw().getSimpleName() + " of " + bytes.length + " bytes: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package dev.coracle.internal.route;
+
+import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.node.Clock;
+import dev.coracle.node.Failure;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The clock, timer and settings of the client, host or member that sends requests.
+ *
+ * @param timer runs delayed tasks one at a time, like {@code LeaderRequestRouter.schedule}
+ * @param repeatsLostQueries whether a query is retried on the next leader if a leader fails without responding to it
+ * @param codecs the executor that decodes a response if that response arrives before the application's thread has
+ *     finished sending the request
+ */
+public record RequestClockAndTimeouts(
+        Clock clock,
+        long firstTryNanos,
+        Timer timer,
+        BooleanSupplier hasStopped,
+        Supplier<Failure> notRunning,
+        boolean repeatsLostQueries,
+        Executor codecs) {
+    /** Schedules non-blocking tasks to run after a delay. */
+    public interface Timer {
+        void schedule(Runnable task, long delayNanos);
+    }
+
+    /**
+     * Creates the context for requests that a member or host sends. Its {@code hasStopped} returns true once the Raft
+     * node has stopped.
+     */
+    public static RequestClockAndTimeouts of(
+            DeferredRaftNodeReference node,
+            RetryAndDeadlineScheduler timer,
+            MemberClockAndTimeouts timing,
+            boolean repeatsLostQueries,
+            Executor codecs) {
+        return new RequestClockAndTimeouts(
+                timing.clock(),
+                2 * timing.electionNanos(),
+                timer::schedule,
+                node::hasStopped,
+                node::notRunning,
+                repeatsLostQueries,
+                codecs);
+    }
+}
