@@ -19,8 +19,9 @@ public interface SchemaRecordingStateMachine {
         byte @Nullable [] legacyShape();
 
         /**
-         * Returns the bytes that were last passed to {@link #write}, possibly before a restart, or null. Returns an
-         * empty array if the host has since started without a replica of the type.
+         * Returns the bytes that were last passed to {@link #write}, possibly before a restart, or null if none were. If the
+         * host has since started without any replica of this group type, those bytes may be outdated, so this method returns
+         * an empty array instead.
          */
         byte @Nullable [] read();
 
