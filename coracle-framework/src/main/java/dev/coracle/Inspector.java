@@ -228,7 +228,8 @@ public final class Inspector<C> {
 
     private Optional<String> decoded(byte[] data) {
         try {
-            return Optional.ofNullable(ApplicationCodeInvoker.call(bytes -> formatter.format(codec.decode(bytes)), data));
+            return Optional.ofNullable(
+                    ApplicationCodeInvoker.call(bytes -> formatter.format(codec.decode(bytes)), data));
         } catch (ApplicationCodeInvoker.FailedException e) {
             return Optional.empty();
         }

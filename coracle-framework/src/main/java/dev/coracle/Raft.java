@@ -394,7 +394,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
         return inspect((engine, reply) -> engine.reports()
                 .collect(
                         deadline(),
-                        ReplyCallbackFactory.onDone(reply, reports -> reply.done(SafeStopEvaluator.ofMember(id, reports)))));
+                        ReplyCallbackFactory.onDone(
+                                reply, reports -> reply.done(SafeStopEvaluator.ofMember(id, reports)))));
     }
 
     /**
@@ -475,8 +476,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
      */
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> stepDown(long term) {
-        return this.<@Nullable Void>inspect((engine, reply) ->
-                engine.leadership().stepDown(term, deadline(), ReplyCallbackFactory.onDone(reply, done -> reply.done(null))));
+        return this.<@Nullable Void>inspect((engine, reply) -> engine.leadership()
+                .stepDown(term, deadline(), ReplyCallbackFactory.onDone(reply, done -> reply.done(null))));
     }
 
     /**
@@ -621,7 +622,8 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     private CompletableFuture<@Nullable Void> refuseChange() {
         return engineOrRoot()
                 .requests()
-                .withoutResult(reply -> reply.failed(ReplyCallbackFactory.refused(ReplicaCallHandler.MEMBERS_FOLLOW_HOSTS)));
+                .withoutResult(
+                        reply -> reply.failed(ReplyCallbackFactory.refused(ReplicaCallHandler.MEMBERS_FOLLOW_HOSTS)));
     }
 
     /**

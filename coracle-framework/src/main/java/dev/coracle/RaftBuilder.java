@@ -10,9 +10,9 @@ import dev.coracle.internal.application.ExceptionCatchingStorageObserver;
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.member.GroupMemberAssembler;
 import dev.coracle.internal.process.ServerProcessAssembler;
+import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.internal.settings.LogEntryToSkip;
 import dev.coracle.internal.settings.MemberConfiguration;
-import dev.coracle.internal.settings.EventPublisherRegistration;
 import dev.coracle.internal.settings.UnusedSettingsDetector;
 import dev.coracle.internal.world.PlatformThreadWorkerFactory;
 import dev.coracle.node.StorageException;
@@ -780,7 +780,8 @@ public final class RaftBuilder<C, R extends @Nullable Object, S extends StateMac
      * continues.
      */
     public RaftBuilder<C, R, S> storageObserver(StorageObserver value) {
-        settings.storageObserver = new ExceptionCatchingStorageObserver(Objects.requireNonNull(value, "storageObserver"));
+        settings.storageObserver =
+                new ExceptionCatchingStorageObserver(Objects.requireNonNull(value, "storageObserver"));
         return this;
     }
 

@@ -222,7 +222,10 @@ public final class RaftHost implements AutoCloseable {
     public CompletableFuture<Boolean> delete(String name) {
         return host.request((deadlineNanos, reply) -> host.admin()
                 .deleter()
-                .delete(name, deadlineNanos, ReplyCallbackFactory.onDone(reply, report -> reply.done(report.existed()))));
+                .delete(
+                        name,
+                        deadlineNanos,
+                        ReplyCallbackFactory.onDone(reply, report -> reply.done(report.existed()))));
     }
 
     /**

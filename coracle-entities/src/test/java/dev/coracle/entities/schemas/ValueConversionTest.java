@@ -32,7 +32,10 @@ class ValueConversionTest {
 
         SchemaToSchemaValueConverter from(Version writer) {
             return new SchemaToSchemaValueConverter(
-                    writer.schema().type, schema().type, SchemaToSchemaValueConverter.Mode.STRICT, declarations.resolveMigrations());
+                    writer.schema().type,
+                    schema().type,
+                    SchemaToSchemaValueConverter.Mode.STRICT,
+                    declarations.resolveMigrations());
         }
 
         Object read(Version writer, Object value) {
@@ -273,7 +276,8 @@ class ValueConversionTest {
     private static boolean converts(byte[] schema, byte[] value, ValueSchema reader) {
         try {
             ValueSchema writer = ValueSchema.decode(schema);
-            return new SchemaToSchemaValueConverter(writer.type, reader.type, SchemaToSchemaValueConverter.Mode.LENIENT, List.of())
+            return new SchemaToSchemaValueConverter(
+                                    writer.type, reader.type, SchemaToSchemaValueConverter.Mode.LENIENT, List.of())
                             .convert(value, writer, reader)
                     != null;
         } catch (IllegalArgumentException refused) {

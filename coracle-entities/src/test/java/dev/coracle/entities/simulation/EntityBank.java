@@ -129,7 +129,8 @@ public final class EntityBank implements Business {
             }
         }
         host.type(ShardGroupTypeFactory.of(
-                        Account.NOWHERE, group -> shards.create(Account.NOWHERE, group, new CrossShardPoisonJobTracker())))
+                        Account.NOWHERE,
+                        group -> shards.create(Account.NOWHERE, group, new CrossShardPoisonJobTracker())))
                 .publisher(Account.BOOKED, Publisher.blocking(this::publish));
     }
 

@@ -24,7 +24,8 @@ public final class ExceptionCatchingStorageObserver implements StorageObserver {
         this(target, new AtomicBoolean(), false, "");
     }
 
-    private ExceptionCatchingStorageObserver(StorageObserver target, AtomicBoolean logged, boolean ofRootGroup, String group) {
+    private ExceptionCatchingStorageObserver(
+            StorageObserver target, AtomicBoolean logged, boolean ofRootGroup, String group) {
         this.logged = logged;
         this.group = group;
         this.target = target;

@@ -93,7 +93,8 @@ public final class BackupSender implements AutoCloseable {
         }
         source.open(
                 clock.nanoTime() + Math.max(1, Math.min(leftNanos, TimeUnit.HOURS.toNanos(1))),
-                ReplyCallbackFactory.of(opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
+                ReplyCallbackFactory.of(
+                        opened -> begin(opened, responder), failure -> responder.refuse(failure.text())),
                 e -> responder.refuse(String.valueOf(e.getMessage())));
     }
 

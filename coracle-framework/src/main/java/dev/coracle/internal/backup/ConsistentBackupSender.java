@@ -265,8 +265,8 @@ public final class ConsistentBackupSender implements AutoCloseable {
                 .open(
                         timing.nanoTime() + SNAPSHOT_NANOS,
                         ReplyCallbackFactory.of(onOpened, onFailure),
-                        unreadable ->
-                                onFailure.accept(ReplyCallbackFactory.refused(String.valueOf(unreadable.getMessage()))));
+                        unreadable -> onFailure.accept(
+                                ReplyCallbackFactory.refused(String.valueOf(unreadable.getMessage()))));
     }
 
     private static ByteWriter markOf(ConsistentBackupSource source) {
@@ -363,6 +363,7 @@ public final class ConsistentBackupSender implements AutoCloseable {
         cuts.keySet().forEach(this::end);
         unanswered
                 .keySet()
-                .forEach(number -> fail(number, ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the host has stopped")));
+                .forEach(number ->
+                        fail(number, ReplyCallbackFactory.failure(Failure.Kind.STOPPED, "the host has stopped")));
     }
 }

@@ -59,7 +59,10 @@ final class ClusterLeaderLocator implements LeaderLocator {
     private long lastSearchNanos;
 
     ClusterLeaderLocator(
-            ClientClusterMembershipTracker cluster, MonitoredPeerRegistry peers, World.Worker worker, RequestRetryQueue parked) {
+            ClientClusterMembershipTracker cluster,
+            MonitoredPeerRegistry peers,
+            World.Worker worker,
+            RequestRetryQueue parked) {
         this.cluster = cluster;
         this.peers = peers;
         this.worker = worker;

@@ -94,7 +94,11 @@ public final class MemberAdminClient {
     private volatile boolean closed;
 
     public MemberAdminClient(
-            ClientClusterMembershipTracker cluster, Caller caller, World.Worker worker, RequestOrigin origin, Duration timeout) {
+            ClientClusterMembershipTracker cluster,
+            Caller caller,
+            World.Worker worker,
+            RequestOrigin origin,
+            Duration timeout) {
         this.cluster = cluster;
         this.caller = caller;
         this.worker = worker;

@@ -25,7 +25,8 @@ public final class NullableResultUnwrapper<R extends @Nullable Object>
      * Returns a codec that also decodes results that the members have wrapped with {@link Codec#nullable}. Only a
      * {@code Codec.Plain} is adapted. Any other codec is returned unchanged, because it may remove the wrapping itself.
      */
-    public static <R extends @Nullable Object> Codec<R> around(Codec<R> results, ClientClusterMembershipTracker cluster) {
+    public static <R extends @Nullable Object> Codec<R> around(
+            Codec<R> results, ClientClusterMembershipTracker cluster) {
         return results instanceof Codec.Plain ? new NullableResultUnwrapper<>(results, cluster) : results;
     }
 

@@ -79,7 +79,8 @@ public final class CommandSender<C, R extends @Nullable Object> {
     }
 
     public CompletableFuture<Applied<R>> proposeWithIndex(C command, Duration timeout) {
-        return send(command, timeout, (data, needed) -> new ProposeReturningLogIndexTask<>(data, needed, options.results));
+        return send(
+                command, timeout, (data, needed) -> new ProposeReturningLogIndexTask<>(data, needed, options.results));
     }
 
     /**
@@ -230,8 +231,8 @@ public final class CommandSender<C, R extends @Nullable Object> {
         RequestPromise<T> promise = requests.newPromise();
         PendingRequestTracker.Request<T> pending = requests.newCommand(promise, 0);
         if (pending.tryAdmit()) {
-            Reply<SessionId> opened =
-                    ReplyCallbackFactory.onDone(pending, id -> pending.done(handle.apply(SessionSequenceWindow.opened(id))));
+            Reply<SessionId> opened = ReplyCallbackFactory.onDone(
+                    pending, id -> pending.done(handle.apply(SessionSequenceWindow.opened(id))));
             new RetryingRequest<>(
                             requests.route(),
                             new OpenSessionTask(options.nonces.get()),

@@ -37,6 +37,7 @@ public final class IdempotentProposeTask<R extends @Nullable Object> extends Rep
 
     @Override
     public void perform(LeaderTaskContext local, long deadlineNanos, Reply<R> reply) {
-        local.propose(data, needed, deadlineNanos, ReplyCallbackFactory.onDone(reply, outcome -> complete(outcome, reply)));
+        local.propose(
+                data, needed, deadlineNanos, ReplyCallbackFactory.onDone(reply, outcome -> complete(outcome, reply)));
     }
 }

@@ -39,6 +39,7 @@ public final class ProposeInSessionTask<R extends @Nullable Object> extends Repl
         if (local.refusesSessions(reply)) {
             return;
         }
-        local.propose(data, needed, deadlineNanos, ReplyCallbackFactory.onDone(reply, outcome -> complete(outcome, reply)));
+        local.propose(
+                data, needed, deadlineNanos, ReplyCallbackFactory.onDone(reply, outcome -> complete(outcome, reply)));
     }
 }

@@ -50,8 +50,8 @@ public final class ProposeTask<R extends @Nullable Object> extends ReplicateComm
      */
     public static boolean refusesEmpty(byte[] data, Reply<?> reply) {
         if (data.length == 0) {
-            reply.failed(
-                    ReplyCallbackFactory.refused("command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));
+            reply.failed(ReplyCallbackFactory.refused(
+                    "command: 0 bytes, must have at least 1 in a cluster of raft-rs's dialect"));
         }
         return data.length == 0;
     }

@@ -1,8 +1,8 @@
 package dev.coracle.internal.hosts;
 
 import dev.coracle.internal.hosts.root.HostPlacementInfoCollector;
-import dev.coracle.internal.hosts.root.ReplicaMoveRequestHandler;
 import dev.coracle.internal.hosts.root.ReplicaMoveCoordinator;
+import dev.coracle.internal.hosts.root.ReplicaMoveRequestHandler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.status.PlacementStatusCodec;
 

@@ -218,7 +218,8 @@ public final class RunningHost {
                                         reason -> reply.failed(ReplyCallbackFactory.refused(reason)),
                                         () -> reply.done(VoidResult.DONE));
                     } else {
-                        reply.failed(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
+                        reply.failed(
+                                ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the replica is still starting"));
                     }
                 });
     }

@@ -260,7 +260,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
         await(CompletableFuture.allOf(calls.values().toArray(CompletableFuture[]::new)));
         Map<String, BootstrapProbeResult> answers = new LinkedHashMap<>();
         calls.forEach((address, call) -> answers.put(address, call.join()));
-        ClusterDiscoveryResponses survey = new ClusterDiscoveryResponses(port.presence(), settings.ignoreCluster, answers);
+        ClusterDiscoveryResponses survey =
+                new ClusterDiscoveryResponses(port.presence(), settings.ignoreCluster, answers);
         updateSuspects(survey);
         answers.put(settings.ownAddress(), port.presence());
         return survey;

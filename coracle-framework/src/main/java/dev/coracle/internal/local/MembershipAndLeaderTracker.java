@@ -15,7 +15,8 @@ public final class MembershipAndLeaderTracker {
     private final ReplicatedState<?, ?> replica;
     private final GroupAddressBook contacts;
 
-    public MembershipAndLeaderTracker(DeferredRaftNodeReference node, ReplicatedState<?, ?> replica, GroupAddressBook contacts) {
+    public MembershipAndLeaderTracker(
+            DeferredRaftNodeReference node, ReplicatedState<?, ?> replica, GroupAddressBook contacts) {
         this.node = node;
         this.replica = replica;
         this.contacts = contacts;

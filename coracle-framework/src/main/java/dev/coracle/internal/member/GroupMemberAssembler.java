@@ -19,12 +19,12 @@ import dev.coracle.internal.command.CommandSender;
 import dev.coracle.internal.command.QueryRunner;
 import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.future.CallbackDispatcher;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MemberLogAndSnapshotStores;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.local.PendingLearnerPromotions;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.membership.LeadershipHandover;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.MemberRemovalHandler;
@@ -42,8 +42,8 @@ import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestClockAndTimeouts;
 import dev.coracle.internal.settings.LogEntryToSkip;
-import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.LogFormat;
 import dev.coracle.internal.state.ReplicatedState;
 import dev.coracle.internal.status.MemberEventCounters;
@@ -156,7 +156,8 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
                 threads.codecs(),
                 context.results());
         requests = new PendingRequestTracker(
-                new MemberRequestRouteProvider(route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
+                new MemberRequestRouteProvider(
+                        route, resources.callbacks, node, view, counters, !settings.group.isEmpty()),
                 settings.maxPendingBytes,
                 settings.budgets.openPending(settings.maxEntryBytes + PendingRequestTracker.REQUEST_OVERHEAD_BYTES),
                 settings.requestTimeout,

@@ -6,15 +6,15 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.internal.backup.SnapshotTaker;
 import dev.coracle.internal.base.GroupMemberIdentity;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 import dev.coracle.internal.effects.leader.ChecksumMismatchResolver;
 import dev.coracle.internal.effects.leader.ClockSkewMonitor;
-import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.ClusterIdentity;
@@ -79,8 +79,8 @@ public final class GroupRpcDispatcher {
         try {
             dispatch(from, kind, request, responder);
         } catch (CommandRefusedException e) {
-            responder.answer(
-                    LeaderTaskCodec.failure(ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
+            responder.answer(LeaderTaskCodec.failure(
+                    ReplyCallbackFactory.failure(Failure.Kind.COMMAND_REFUSED, e.getMessage())));
         } catch (MalformedException | IllegalArgumentException e) {
             refuse(kind, e, responder);
         }

@@ -8,8 +8,8 @@ import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
-import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.RelayedRequest;
@@ -77,8 +77,8 @@ public final class AddressAnnouncer {
         LeaderTask<VoidResult> task = new AnnounceAddressTask(node.id(), own.address(), own.incarnation());
         List<String> others = view.otherAddresses();
         if (node.leader() == node.id() || others.isEmpty()) {
-            Reply<VoidResult> reply =
-                    ReplyCallbackFactory.of(done -> onCompleted(own, null), failure -> onCompleted(own, failure.text()));
+            Reply<VoidResult> reply = ReplyCallbackFactory.of(
+                    done -> onCompleted(own, null), failure -> onCompleted(own, failure.text()));
             new RetryingRequest<>(route, task, deadlineNanos, reply).begin();
         } else {
             // Send the request through other members. If the leader still uses this member's old address, this member

@@ -2,8 +2,8 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.AddressValidator;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
@@ -159,10 +159,11 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
             assignIds(position + 1, ids, current, local, deadlineNanos, reply);
             return;
         }
-        local.rules().reserveId(local, addresses.get(position), 0, deadlineNanos, ReplyCallbackFactory.onDone(reply, id -> {
-            ids.add(id);
-            assignIds(position + 1, ids, current, local, deadlineNanos, reply);
-        }));
+        local.rules()
+                .reserveId(local, addresses.get(position), 0, deadlineNanos, ReplyCallbackFactory.onDone(reply, id -> {
+                    ids.add(id);
+                    assignIds(position + 1, ids, current, local, deadlineNanos, reply);
+                }));
     }
 
     private void apply(
@@ -196,7 +197,8 @@ public record ChangeMembersTask(List<String> addresses, List<ConfChangeSingle> c
                 : NewVoterQuorumCheck.Need.MAJORITY;
         MembershipChangeRunner.Goal goal =
                 new MembershipChangeRunner.Goal(resolved, updates, transition, need, List.of());
-        new MembershipChangeRunner(local, goal, deadlineNanos, ReplyCallbackFactory.onDone(reply, done -> reply.done(ids)))
+        new MembershipChangeRunner(
+                        local, goal, deadlineNanos, ReplyCallbackFactory.onDone(reply, done -> reply.done(ids)))
                 .advance(current);
     }
 

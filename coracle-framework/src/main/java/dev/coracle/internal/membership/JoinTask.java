@@ -91,12 +91,12 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
         if (known != null) {
             new AnnounceAddressTask(id, address, incarnation).updateMember(known, local, deadlineNanos, reply);
         } else if (table.removed().contains(id)) {
-            reply.failed(
-                    ReplyCallbackFactory.refused(MemberIds.nameOf(id) + " was removed from the cluster; empty its directory,"
+            reply.failed(ReplyCallbackFactory.refused(
+                    MemberIds.nameOf(id) + " was removed from the cluster; empty its directory,"
                             + " or set it aside, and let it join as a new node"));
         } else if (Long.compareUnsigned(id, table.nextId()) >= 0) {
-            reply.failed(
-                    ReplyCallbackFactory.refused("id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
+            reply.failed(ReplyCallbackFactory.refused(
+                    "id: " + Long.toUnsignedString(id) + " was not issued by this cluster"));
         } else {
             return true;
         }

@@ -253,7 +253,8 @@ public final class MembershipChangeRunner {
                 MemberTable.Details added = goal.updates().get(id);
                 if (role(last, id) != role(members.configuration(), id)
                         || (added != null && local.rules().additionRefusal(id, added.address(), members) != null)) {
-                    fail(ReplyCallbackFactory.refused("another request has changed " + MemberIds.nameOf(id) + " meanwhile"));
+                    fail(ReplyCallbackFactory.refused(
+                            "another request has changed " + MemberIds.nameOf(id) + " meanwhile"));
                     return;
                 }
             }
@@ -288,15 +289,19 @@ public final class MembershipChangeRunner {
     }
 
     private void afterRelease(List<Long> ids, Runnable next) {
-        local.rules().awaitRelease(local, ids, deadlineNanos, ReplyCallbackFactory.of(released -> next.run(), failure -> {
-            if (failure.kind() == Failure.Kind.REFUSED_CONFIG && goal.changes().size() == 1) {
-                // While this change was waiting, another request promoted the demoted member again. Report a definite
-                // failure. If the outcome were reported as unknown, the sender would retry and undo that promotion.
-                reply.failed(failure);
-            } else {
-                fail(failure);
-            }
-        }));
+        local.rules()
+                .awaitRelease(local, ids, deadlineNanos, ReplyCallbackFactory.of(released -> next.run(), failure -> {
+                    if (failure.kind() == Failure.Kind.REFUSED_CONFIG
+                            && goal.changes().size() == 1) {
+                        // While this change was waiting, another request promoted the demoted member again. Report a
+                        // definite
+                        // failure. If the outcome were reported as unknown, the sender would retry and undo that
+                        // promotion.
+                        reply.failed(failure);
+                    } else {
+                        fail(failure);
+                    }
+                }));
     }
 
     private void submitLast(ConfState current) {

@@ -2,8 +2,8 @@ package dev.coracle.internal.membership;
 
 import dev.coracle.World;
 import dev.coracle.internal.base.ReplyCallbackFactory;
-import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;

@@ -1,8 +1,8 @@
 package dev.coracle.internal.membership;
 
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
+import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.LeaderTaskContext;
 import dev.coracle.internal.rpc.CallKind;

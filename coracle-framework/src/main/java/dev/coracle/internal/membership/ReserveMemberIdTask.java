@@ -13,7 +13,8 @@ import dev.coracle.node.Reply;
 import java.util.SortedMap;
 
 /** Reserves an ID for a joining node, and returns the node's join ticket. */
-public record ReserveMemberIdTask(String clusterName, String address, long incarnation) implements LeaderTask<JoinTicket> {
+public record ReserveMemberIdTask(String clusterName, String address, long incarnation)
+        implements LeaderTask<JoinTicket> {
     @Override
     public CallKind kind() {
         return CallKind.JOIN_TICKET;
@@ -30,7 +31,8 @@ public record ReserveMemberIdTask(String clusterName, String address, long incar
     }
 
     public static ReserveMemberIdTask read(ByteReader in) throws MalformedException {
-        ReserveMemberIdTask read = new ReserveMemberIdTask(in.text("clusterName"), in.text("address"), in.int64("incarnation"));
+        ReserveMemberIdTask read =
+                new ReserveMemberIdTask(in.text("clusterName"), in.text("address"), in.int64("incarnation"));
         in.end("ticket request");
         return read;
     }

@@ -7,19 +7,19 @@ import dev.coracle.StopReason;
 import dev.coracle.World;
 import dev.coracle.internal.base.FrameworkLogging;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.base.ProtocolErrorPhrase;
+import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.directory.ClusterIdentityFile;
 import dev.coracle.internal.directory.DataDirectory;
 import dev.coracle.internal.identity.InitialMemberIdCheck;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.MembershipAndLeaderTracker;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.JoinTask;
 import dev.coracle.internal.membership.RootMembershipProtocol;
-import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.StorageException;
 import java.util.List;
@@ -120,7 +120,8 @@ final class MemberStarter {
         });
         // Also stop waiting if this member stops. Stopping closes the worker thread, so the pending calls to the other
         // members would never finish.
-        BlockingWaitUtils.duringStart(threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
+        BlockingWaitUtils.duringStart(
+                threads, CompletableFuture.anyOf(running, check.firstRound(), lifecycle.stopped()));
         nodeStart.requireRunning();
         if (check.confirmed().isDone()) {
             await(running);

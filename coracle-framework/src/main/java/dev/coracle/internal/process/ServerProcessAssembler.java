@@ -19,21 +19,21 @@ import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.identity.CopiedDirectoryDetector;
 import dev.coracle.internal.identity.DuplicateClusterDetector;
 import dev.coracle.internal.identity.MemberConnectionAdmission;
+import dev.coracle.internal.local.DeferredNetworkReference;
+import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.GroupStorage;
-import dev.coracle.internal.local.DeferredNetworkReference;
 import dev.coracle.internal.local.MemberAddressTracker;
 import dev.coracle.internal.local.MemberLifecycle;
-import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.AddressAnnouncer;
 import dev.coracle.internal.membership.LearnerPromoter;
 import dev.coracle.internal.membership.LogBasedMembershipProtocol;
-import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MembershipFileWriter;
+import dev.coracle.internal.membership.MembershipProtocol;
 import dev.coracle.internal.membership.MovedMemberAddressFinder;
 import dev.coracle.internal.membership.PeerAddressRediscovery;
 import dev.coracle.internal.membership.RootMembershipProtocol;
@@ -49,8 +49,8 @@ import dev.coracle.internal.request.NewMemberCompatibilityCheck;
 import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.MemberTable;
 import dev.coracle.internal.state.Membership;
@@ -59,12 +59,12 @@ import dev.coracle.internal.status.HostedGroupsStatus;
 import dev.coracle.internal.tls.CertificateRoles;
 import dev.coracle.internal.tls.MemberCertificateChecker;
 import dev.coracle.internal.version.CheckpointFormatActivator;
+import dev.coracle.internal.version.ClusterMinimumVersionRaiser;
 import dev.coracle.internal.version.DataDirectoryDowngradeGuard;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.internal.version.MemberVersionRpc;
 import dev.coracle.internal.version.MemberVersions;
 import dev.coracle.internal.version.RaiseMinimumVersionTask;
-import dev.coracle.internal.version.ClusterMinimumVersionRaiser;
 import dev.coracle.internal.world.BlockingWaitUtils;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
@@ -231,8 +231,8 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
                         CoracleLogFormat.INSTANCE, hosting.leaderRules(), NonCoracleLeaderRequestForwarder.NONE)
                 : new GroupProcessServiceProvider.DialectRules(raftify, new RaftifyMembershipPolicy(), forwarder);
         GroupStorage storage = new RootGroupStorage(settings, world, directory, shape, hosting);
-        GroupProcessServiceProvider context =
-                new RootContext(identity, dialect, storage, new ClusterMinimumVersionRaiser(floor, versionCall, timing));
+        GroupProcessServiceProvider context = new RootContext(
+                identity, dialect, storage, new ClusterMinimumVersionRaiser(floor, versionCall, timing));
         root = new GroupMemberAssembler<>(settings, resources, node, context);
 
         recorder = new MembershipFileWriter(node, root.replica(), directory, contacts, lifecycle, worker, timing);
@@ -434,7 +434,10 @@ public final class ServerProcessAssembler<C, R extends @Nullable Object, S exten
         private final ClusterMinimumVersionRaiser raise;
 
         RootContext(
-                GroupMemberIdentity identity, DialectRules dialect, GroupStorage storage, ClusterMinimumVersionRaiser raise) {
+                GroupMemberIdentity identity,
+                DialectRules dialect,
+                GroupStorage storage,
+                ClusterMinimumVersionRaiser raise) {
             this.identity = identity;
             this.dialect = dialect;
             this.storage = storage;

@@ -57,6 +57,7 @@ final class LocalRead<S, T extends @Nullable Object> implements Reply<Long>, Req
 
     @Override
     public void overran() {
-        failed(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "the query did not return in time; it must not block"));
+        failed(ReplyCallbackFactory.failure(
+                Failure.Kind.TIMED_OUT, "the query did not return in time; it must not block"));
     }
 }

@@ -6,8 +6,8 @@ import dev.coracle.Member;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
 import dev.coracle.internal.future.RequestPromise;
-import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.MembershipAndLeaderTracker;
 import dev.coracle.internal.request.PendingRequestTracker;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
@@ -147,7 +147,8 @@ public final class LocalReadService<S> {
                 if (leader != null) {
                     pending.done(leader);
                 } else {
-                    failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the leader's address is not known yet"));
+                    failed(ReplyCallbackFactory.failure(
+                            Failure.Kind.NO_LEADER, "the leader's address is not known yet"));
                 }
             }
 

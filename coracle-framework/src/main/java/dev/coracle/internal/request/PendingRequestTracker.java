@@ -127,7 +127,8 @@ public final class PendingRequestTracker {
     @SuppressWarnings("NullAway") // NullAway does not know that a Void is always null.
     public CompletableFuture<@Nullable Void> withoutResult(Consumer<Reply<VoidResult>> request) {
         RequestPromise<@Nullable Void> promise = origin.newPromise();
-        request.accept(ReplyCallbackFactory.of(done -> promise.answer(null), failure -> promise.fail(exception(failure))));
+        request.accept(
+                ReplyCallbackFactory.of(done -> promise.answer(null), failure -> promise.fail(exception(failure))));
         return promise;
     }
 

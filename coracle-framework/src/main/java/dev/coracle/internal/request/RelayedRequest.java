@@ -142,7 +142,8 @@ public final class RelayedRequest<T extends @Nullable Object> {
                 return;
             }
         } catch (MalformedException e) {
-            failure = ReplyCallbackFactory.failure(Failure.Kind.UNKNOWN, "the reply cannot be decoded: " + e.getMessage());
+            failure = ReplyCallbackFactory.failure(
+                    Failure.Kind.UNKNOWN, "the reply cannot be decoded: " + e.getMessage());
         }
         String text = address + ": " + failure.text();
         if (failure.certainty() == Failure.Certainty.NOT_DONE) {

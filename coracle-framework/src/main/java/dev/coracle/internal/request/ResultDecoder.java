@@ -42,7 +42,9 @@ public interface ResultDecoder {
                 public void abandon() {
                     String text = "the codec did not decode the result in time";
                     attempt.giveUp(new Failure(
-                            Failure.Kind.TIMED_OUT, leader, isOverdue() ? text : text + ": " + SerializationWorkQueue.BLOCKED));
+                            Failure.Kind.TIMED_OUT,
+                            leader,
+                            isOverdue() ? text : text + ": " + SerializationWorkQueue.BLOCKED));
                 }
             });
         };

@@ -193,8 +193,8 @@ public final class RetryingRequest<T extends @Nullable Object>
             // Decoding failed. Fail the request even if the codec threw an Error, because the request would otherwise
             // never complete.
             if (route.overruns().exit(this)) {
-                String text =
-                        "the request succeeded, but its result cannot be decoded: " + ApplicationCodeInvoker.describe(e);
+                String text = "the request succeeded, but its result cannot be decoded: "
+                        + ApplicationCodeInvoker.describe(e);
                 Failure failure = new Failure(Failure.Kind.UNKNOWN, leader, text);
                 if (written == null && LenientResultDecoder.needsShape(e)) {
                     decodeWithShape(bytes, failure);
@@ -222,8 +222,8 @@ public final class RetryingRequest<T extends @Nullable Object>
      * cached, because the leader may be redeployed with different types at any time.
      */
     private void decodeWithShape(byte[] bytes, Failure otherwise) {
-        Reply<CodecSchema> again =
-                ReplyCallbackFactory.of(shape -> decode(bytes, otherwise.leader(), shape), failure -> end(otherwise, false));
+        Reply<CodecSchema> again = ReplyCallbackFactory.of(
+                shape -> decode(bytes, otherwise.leader(), shape), failure -> end(otherwise, false));
         new RetryingRequest<>(route, new FetchResultSchemaTask(Codec.bytes()), deadlineNanos, again).begin();
     }
 
@@ -377,7 +377,8 @@ public final class RetryingRequest<T extends @Nullable Object>
     private void expire() {
         Failure failure = lastFailure;
         if (failure == null) {
-            failure = ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the deadline passed before the request was sent");
+            failure = ReplyCallbackFactory.failure(
+                    Failure.Kind.NO_LEADER, "the deadline passed before the request was sent");
         } else if (failure.kind() == Failure.Kind.NOT_LEADER) {
             failure = new Failure(
                     Failure.Kind.NO_LEADER, failure.leader(), "no leader was found in time: " + failure.text());

@@ -2,8 +2,8 @@ package dev.coracle.internal.route;
 
 import dev.coracle.Caller;
 import dev.coracle.internal.base.MemberIds;
-import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RetryingRequest;
 import dev.coracle.internal.rpc.MemberList;
 import dev.coracle.node.Failure;
@@ -51,7 +51,8 @@ public final class LocalNodeLeaderLocator implements LeaderLocator {
         return node.leader() == expected;
     }
 
-    private record ToLeader(DeferredRaftNodeReference node, TargetMember target, long leader) implements RequestDestination {
+    private record ToLeader(DeferredRaftNodeReference node, TargetMember target, long leader)
+            implements RequestDestination {
         @Override
         public boolean relays() {
             return false;

@@ -56,7 +56,8 @@ public final class ClusterMinimumVersionRaiser implements RaiseMinimumVersionTas
      */
     private final Map<CompatibilityVersion, List<CompletableFuture<Optional<Failure>>>> running = new HashMap<>();
 
-    public ClusterMinimumVersionRaiser(DataDirectoryDowngradeGuard floor, MemberVersionRpc calls, MemberClockAndTimeouts timing) {
+    public ClusterMinimumVersionRaiser(
+            DataDirectoryDowngradeGuard floor, MemberVersionRpc calls, MemberClockAndTimeouts timing) {
         this.floor = floor;
         this.calls = calls;
         this.timing = timing;

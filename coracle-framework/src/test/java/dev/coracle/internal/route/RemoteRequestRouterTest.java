@@ -229,7 +229,9 @@ class RemoteRequestRouterTest {
         run(3);
         leader = 2;
 
-        sent.get(0).reply.complete(LeaderTaskCodec.failure(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "late")));
+        sent.get(0)
+                .reply
+                .complete(LeaderTaskCodec.failure(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, "late")));
         run(20);
 
         assertThat(addresses()).containsExactly("host1");

@@ -55,8 +55,8 @@ class VersionFormatsTest {
             @Override
             public void close() {}
         };
-        MemberVersionRpc call =
-                new MemberVersionRpc(node, new RetryAndDeadlineScheduler(idle), new MemberClockAndTimeouts(() -> 0, 1, 10, 50));
+        MemberVersionRpc call = new MemberVersionRpc(
+                node, new RetryAndDeadlineScheduler(idle), new MemberClockAndTimeouts(() -> 0, 1, 10, 50));
         MemberVersionRpc.Answer answer = new MemberVersionRpc.Answer(VERSION, "x");
         assertThat(call.ask(2, "host:1", VERSION)).isCompletedWithValue(answer);
         assertThat(HEX.formatHex(answer.encode())).startsWith(reply);

@@ -23,7 +23,8 @@ public record DeclaredSchemaChanges(
         Map<String, String> formerTables,
         Map<String, String> formerTasks,
         List<Migration> migrations) {
-    public static final DeclaredSchemaChanges NONE = new DeclaredSchemaChanges(List.of(), Map.of(), Map.of(), List.of());
+    public static final DeclaredSchemaChanges NONE =
+            new DeclaredSchemaChanges(List.of(), Map.of(), Map.of(), List.of());
 
     /** A function that converts the values of a former class. */
     public record Migration(Class<?> source, Class<?> target, Function<Object, ?> function) {}

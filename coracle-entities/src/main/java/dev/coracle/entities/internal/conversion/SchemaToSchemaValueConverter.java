@@ -232,7 +232,8 @@ public final class SchemaToSchemaValueConverter {
                     && !source.isRemoved()
                     && !to.droppedFields.contains(source.name())
                     && !from.droppedFields.contains(target.name())
-                    && passesTrial(source.type(), target.type(), Mode.STRICT, SchemaToSchemaValueConverter::isPositional)) {
+                    && passesTrial(
+                            source.type(), target.type(), Mode.STRICT, SchemaToSchemaValueConverter::isPositional)) {
                 sources.set(i, source);
                 assumedRenames.put(
                         from.name + "." + source.name(),
@@ -357,7 +358,8 @@ public final class SchemaToSchemaValueConverter {
                 .anyMatch(source -> lacksField || (differs && source.containsAll(to.signature())));
     }
 
-    private boolean passesTrial(ValueType from, ValueType to, Mode trialMode, Predicate<SchemaToSchemaValueConverter> test) {
+    private boolean passesTrial(
+            ValueType from, ValueType to, Mode trialMode, Predicate<SchemaToSchemaValueConverter> test) {
         if (!trials.add(List.of(from, to))) {
             return true;
         }

@@ -141,8 +141,8 @@ record ValueJsonConverter(boolean requiresPrimitives) {
             if (object.containsKey(field.name())) {
                 values.add(read("." + field.name(), field.type(), object.get(field.name())));
             } else if (requiresPrimitives && field.type().isPrimitive()) {
-                throw new IllegalArgumentException(
-                        "." + field.name() + ": is missing, and must be " + ScalarTextConverter.expectation(field.type().name));
+                throw new IllegalArgumentException("." + field.name() + ": is missing, and must be "
+                        + ScalarTextConverter.expectation(field.type().name));
             } else {
                 values.add(field.type().defaultValue());
             }

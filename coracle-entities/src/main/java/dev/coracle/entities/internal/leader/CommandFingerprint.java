@@ -79,7 +79,8 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
         if (original == null || !original.type.fields.get(0).matches(schema.type.fields.get(0))) {
             return false;
         }
-        SchemaToSchemaValueConverter conversion = new SchemaToSchemaValueConverter(schema.type, original.type, Mode.LENIENT, List.of());
+        SchemaToSchemaValueConverter conversion =
+                new SchemaToSchemaValueConverter(schema.type, original.type, Mode.LENIENT, List.of());
         return !conversion.isComplete()
                 || checksum(conversion.convert(command, schema, original)) == kept.fingerprint();
     }

@@ -4,9 +4,9 @@ import dev.coracle.entities.internal.conversion.SchemaToSchemaValueConverter;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.RequestFailureReason;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
-import dev.coracle.entities.internal.format.SchemaTaggedValue;
 import dev.coracle.entities.internal.schema.EntityRequestTypeRegistry;
 import dev.coracle.entities.internal.schema.SchemaVersion;
 import dev.coracle.entities.internal.schema.ShardSchemas;
@@ -78,7 +78,8 @@ record ResponseEncoder(
         }
         return untagged == null || untagged.id == writer.id
                 ? value.value()
-                : new SchemaToSchemaValueConverter(writer.type, untagged.type, SchemaToSchemaValueConverter.Mode.LENIENT, List.of())
+                : new SchemaToSchemaValueConverter(
+                                writer.type, untagged.type, SchemaToSchemaValueConverter.Mode.LENIENT, List.of())
                         .convert(value.value(), writer, untagged);
     }
 

@@ -1,9 +1,9 @@
 package dev.coracle.entities.internal.schema;
 
+import dev.coracle.entities.internal.conversion.SchemaSerializer;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.conversion.ValueType;
 import dev.coracle.entities.internal.conversion.ValueType.Field;
-import dev.coracle.entities.internal.conversion.SchemaSerializer;
 import dev.coracle.entities.internal.format.SchemaHistory;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -83,7 +83,8 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         }
         Set<String> used = recorded.declarationsFor(entry);
         for (String needed : entry.declarations()) {
-            // If a function now converts the whole record, its fields no longer need to be declared as renamed or dropped.
+            // If a function now converts the whole record, its fields no longer need to be declared as renamed or
+            // dropped.
             if (!used.contains(needed) && !used.contains(needed.replaceFirst("\\..*", ""))) {
                 problems.add("The declaration for " + needed + " was deleted, but stored values may still need it."
                         + " Restore it, and run `coracle entities migrate` before you delete it");

@@ -97,7 +97,8 @@ public final class SchemaVersion {
             // Keys are never converted, so migrations do not apply to them.
             VersionedCodec keys = new VersionedCodec(
                     table.keys(),
-                    ValueSchema.of(DeclaredSchemaChanges.NONE.typeOf(table.keys().codec())),
+                    ValueSchema.of(
+                            DeclaredSchemaChanges.NONE.typeOf(table.keys().codec())),
                     List.of());
             tables.put(table.name(), new TableCodecs(keys, versioned.apply(table.values())));
         }

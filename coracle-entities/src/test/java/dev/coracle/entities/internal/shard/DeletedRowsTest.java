@@ -46,7 +46,9 @@ class DeletedRowsTest {
     Path directory;
 
     private final RocksDbShard shard = new RocksDbShard(
-            EntitySchema.of(EntityType.of("rows", String.class, Request.class)), "rows/0", new CrossShardPoisonJobTracker());
+            EntitySchema.of(EntityType.of("rows", String.class, Request.class)),
+            "rows/0",
+            new CrossShardPoisonJobTracker());
     private final RowStore rows = (RowStore) shard.state().queries.applied();
 
     /** Gives access to this thread's counters, which all databases share. */

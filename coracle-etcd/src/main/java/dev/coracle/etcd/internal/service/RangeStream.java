@@ -104,8 +104,10 @@ final class RangeStream implements StreamHandler {
         if (get == null || !call.isReady()) {
             return;
         }
-        Result.Get page = (Result.Get)
-                ReadAndConditionExecutor.paged().read(state, Op.all(get)).results().get(0);
+        Result.Get page = (Result.Get) ReadAndConditionExecutor.paged()
+                .read(state, Op.all(get))
+                .results()
+                .get(0);
         List<KeyValue> entries = page.entries();
         if (!page.more() || entries.size() == get.limit()) {
             Result.Get last = new Result.Get(headerRevision, entries, sentEntries + page.count(), page.more());

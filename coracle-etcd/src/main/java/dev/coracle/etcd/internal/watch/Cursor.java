@@ -127,7 +127,8 @@ public final class Cursor {
     /** Returns an upper bound for an event's size in a response. */
     static long bytesOf(Event event) {
         KeyValue previous = event.previous();
-        return ReadAndConditionExecutor.replyBytes(event.entry()) + (previous == null ? 0 : ReadAndConditionExecutor.replyBytes(previous));
+        return ReadAndConditionExecutor.replyBytes(event.entry())
+                + (previous == null ? 0 : ReadAndConditionExecutor.replyBytes(previous));
     }
 
     /**

@@ -14,7 +14,8 @@ class ErrorsTest {
     void aPassingFailureIsUnavailableUnlessEtcdHasAnErrorForIt() {
         assertThat(EnumSet.complementOf(EnumSet.of(
                         RaftException.Kind.OVERLOADED, RaftException.Kind.NO_SPACE, RaftException.Kind.TOO_LARGE)))
-                .map(kind -> Errors.of(StoreExceptionFactory.retryable(kind, "for now")).getCode())
+                .map(kind -> Errors.of(StoreExceptionFactory.retryable(kind, "for now"))
+                        .getCode())
                 .containsOnly(Status.Code.UNAVAILABLE);
     }
 

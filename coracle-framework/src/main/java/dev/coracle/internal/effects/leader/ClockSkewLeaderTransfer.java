@@ -51,7 +51,9 @@ public final class ClockSkewLeaderTransfer {
                     .get(Math.floorMod(tries++, vote.successors().size()));
             local.node()
                     .transferLeadership(
-                            successor, local.clock().nanoTime() + 2 * local.electionNanos(), ReplyCallbackFactory.ignored());
+                            successor,
+                            local.clock().nanoTime() + 2 * local.electionNanos(),
+                            ReplyCallbackFactory.ignored());
         }
     }
 }

@@ -5,8 +5,8 @@ import dev.coracle.internal.base.MemberIds;
 import dev.coracle.internal.bytes.ByteReader;
 import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
-import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.internal.rpc.RpcClientUtils;
@@ -188,7 +188,8 @@ public final class ClockSkewMonitor {
                 .whenComplete((answer, failure) -> later(() -> onAnswer(round, id, answer), 0));
     }
 
-    private ClockSkewMeasurement.Answer read(Round round, long id, long sentMillis, byte[] reply) throws MalformedException {
+    private ClockSkewMeasurement.Answer read(Round round, long id, long sentMillis, byte[] reply)
+            throws MalformedException {
         ByteReader in = new ByteReader(reply);
         long theirs = in.int64("time");
         // Older members (format level 7) send only the time.

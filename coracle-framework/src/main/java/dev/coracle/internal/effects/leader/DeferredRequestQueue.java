@@ -73,7 +73,8 @@ final class DeferredRequestQueue {
         }
         CompletableFuture<Optional<Failure>> outcome = new CompletableFuture<>();
         var unused = outcome.thenAccept(failure -> failure.ifPresentOrElse(reply::failed, next));
-        Failure late = ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the leader has not " + subject + " in time");
+        Failure late =
+                ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, "the leader has not " + subject + " in time");
         long leftNanos = Math.max(0, deadlineNanos - proposals.timing().nanoTime());
         timer.schedule(
                 () -> outcome.complete(Optional.of(late)),

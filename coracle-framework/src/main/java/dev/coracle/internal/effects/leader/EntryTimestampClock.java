@@ -72,7 +72,8 @@ public final class EntryTimestampClock {
     private volatile boolean used;
     private Runnable check = () -> {};
 
-    public EntryTimestampClock(DeferredRaftNodeReference node, MemberClockAndTimeouts timing, RetryAndDeadlineScheduler timer) {
+    public EntryTimestampClock(
+            DeferredRaftNodeReference node, MemberClockAndTimeouts timing, RetryAndDeadlineScheduler timer) {
         this.node = node;
         this.timing = timing;
         this.timer = timer;

@@ -62,7 +62,8 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
                 .max()
                 .orElse(0);
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
-        Reply<DeliveryReceipt> checked = ReplyCallbackFactory.onDone(reply, receipt -> check(batch, target, receipt, reply));
+        Reply<DeliveryReceipt> checked =
+                ReplyCallbackFactory.onDone(reply, receipt -> check(batch, target, receipt, reply));
         // Before sending, make sure that all hosts run the application version that the messages need. If the
         // recipient's leader ran an older version, it could not decode the messages and would return them to the
         // sender.

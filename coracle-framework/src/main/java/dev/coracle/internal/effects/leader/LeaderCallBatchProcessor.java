@@ -9,8 +9,8 @@ import dev.coracle.internal.command.StateMachineCallTask;
 import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.request.PausableLeaderActivity;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.node.Failure;
@@ -418,7 +418,8 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
         @Override
         public void transferLeadership(long voter) {
             Objects.requireNonNull(proposals.node().get())
-                    .transferLeadership(voter, timing.nanoTime() + timing.electionNanos(), ReplyCallbackFactory.ignored());
+                    .transferLeadership(
+                            voter, timing.nanoTime() + timing.electionNanos(), ReplyCallbackFactory.ignored());
         }
 
         @Override

@@ -7,8 +7,8 @@ import dev.coracle.internal.effects.state.OutboxAndTimerEntryApplier;
 import dev.coracle.internal.effects.state.OutboxAndTimerState;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
 import dev.coracle.internal.settings.CompatibilityVersion;
-import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.settings.MemberClockAndTimeouts;
+import dev.coracle.internal.settings.MemberConfiguration;
 import dev.coracle.internal.version.CommandVersionGate;
 import dev.coracle.internal.version.MemberVersionProvider;
 import dev.coracle.node.Failure;
@@ -135,7 +135,9 @@ public final class OutboxAndTimerEnablementPolicy {
             // Try to enable effects first, so that a new cluster of an already upgraded application does not drop the
             // effects of its first commands.
             effects.await(
-                    deadlineNanos, ReplyCallbackFactory.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)), next);
+                    deadlineNanos,
+                    ReplyCallbackFactory.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)),
+                    next);
         } else {
             next.run();
         }

@@ -45,8 +45,7 @@ final class OutboxAndTimerEnablementProposer {
             boolean active) {
         this.state = state;
         this.proposals = proposals;
-        begun = new DeferredRequestQueue(
-                proposals, timer, "begun the group's effects", this::isApplied, this::logNext);
+        begun = new DeferredRequestQueue(proposals, timer, "begun the group's effects", this::isApplied, this::logNext);
         this.versions = versions;
         this.group = group;
         clusterId = identity.clusterId();

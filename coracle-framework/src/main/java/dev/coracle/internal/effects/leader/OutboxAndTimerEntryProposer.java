@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Proposes the framework's own entries about events, messages and timers, as well as empty barrier entries, to a
  * group's Raft node. Proposals fail unless this member is the leader. Thread-safe.
  */
-public record OutboxAndTimerEntryProposer(DeferredRaftNodeReference node, MemberClockAndTimeouts timing, EntryTimestampClock clock) {
+public record OutboxAndTimerEntryProposer(
+        DeferredRaftNodeReference node, MemberClockAndTimeouts timing, EntryTimestampClock clock) {
     long nowMillis() {
         return clock.nowMillis();
     }

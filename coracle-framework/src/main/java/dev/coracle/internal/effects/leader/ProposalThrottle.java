@@ -49,8 +49,8 @@ public final class ProposalThrottle {
      * The failure for a request whose proposal threw an error. It is preallocated, because the heap may be full when it
      * is needed.
      */
-    private static final Failure STEP_FAILED =
-            ReplyCallbackFactory.failure(Failure.Kind.UNKNOWN, "proposing has failed with an error; see the leader's log");
+    private static final Failure STEP_FAILED = ReplyCallbackFactory.failure(
+            Failure.Kind.UNKNOWN, "proposing has failed with an error; see the leader's log");
 
     private record Waiting(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {}
 
@@ -193,7 +193,8 @@ public final class ProposalThrottle {
             covered = inDoubt;
         }
         try {
-            proposals.barrier(ReplyCallbackFactory.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
+            proposals.barrier(
+                    ReplyCallbackFactory.of(index -> onBarrier(covered, null), failure -> onBarrier(0, failure)));
         } catch (RuntimeException | Error e) {
             // The barrier entry was not proposed. Clear barrierIsOpen, so that the next request tries to propose it
             // again.

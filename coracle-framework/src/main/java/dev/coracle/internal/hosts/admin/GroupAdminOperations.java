@@ -7,8 +7,8 @@ import dev.coracle.internal.hosts.replicas.GroupTypeRegistry;
 import dev.coracle.internal.hosts.replicas.HostWideReplicaStorage;
 import dev.coracle.internal.hosts.replicas.ReplicaSet;
 import dev.coracle.internal.hosts.root.GroupCatalogueUpdater;
-import dev.coracle.internal.local.GroupAddressBook;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
+import dev.coracle.internal.local.GroupAddressBook;
 import java.util.SplittableRandom;
 
 /** The components of a host that create, delete, repair, recover and restore groups. Each is thread-safe. */

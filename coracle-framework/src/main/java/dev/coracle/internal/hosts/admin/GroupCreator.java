@@ -2,10 +2,10 @@ package dev.coracle.internal.hosts.admin;
 
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.base.VoidResult;
+import dev.coracle.internal.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.command.AwaitLeaderTask;
 import dev.coracle.internal.hosts.planner.HostZonesAndCapacities;

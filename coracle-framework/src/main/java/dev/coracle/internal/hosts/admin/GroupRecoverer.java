@@ -83,7 +83,8 @@ public final class GroupRecoverer {
                     .thenRun(() -> editor.change(
                             deadlineNanos,
                             request::decide,
-                            ReplyCallbackFactory.onDone(reply, changed -> reply.done(Objects.requireNonNull(request.plan)))));
+                            ReplyCallbackFactory.onDone(
+                                    reply, changed -> reply.done(Objects.requireNonNull(request.plan)))));
         }));
     }
 

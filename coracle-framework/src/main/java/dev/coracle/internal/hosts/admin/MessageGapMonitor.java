@@ -69,7 +69,8 @@ public final class MessageGapMonitor {
         long endNanos = deadlineNanos - (deadlineNanos - editor.timing().nanoTime()) / 10;
         editor.catchUp(
                 leaders.partOf(deadlineNanos, 2),
-                ReplyCallbackFactory.onDone(bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
+                ReplyCallbackFactory.onDone(
+                        bounded, state -> search(state, accepts).run(accepts, endNanos, bounded::done)));
     }
 
     /**

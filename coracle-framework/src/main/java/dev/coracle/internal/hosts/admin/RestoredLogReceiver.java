@@ -145,7 +145,8 @@ public final class RestoredLogReceiver {
             }
         } catch (IOException | StorageException | MalformedException | CodecException | RuntimeException e) {
             end(piece.key);
-            piece.reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " cannot store it: " + e.getMessage()));
+            piece.reply.failed(
+                    ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " cannot store it: " + e.getMessage()));
         }
     }
 

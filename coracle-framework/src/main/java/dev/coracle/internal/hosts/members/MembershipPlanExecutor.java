@@ -55,7 +55,10 @@ final class MembershipPlanExecutor {
     private volatile @Nullable String failure;
 
     MembershipPlanExecutor(
-            Supplier<GroupMetadata> row, ReplicaChangeReporter reports, World.Worker worker, MemberClockAndTimeouts timing) {
+            Supplier<GroupMetadata> row,
+            ReplicaChangeReporter reports,
+            World.Worker worker,
+            MemberClockAndTimeouts timing) {
         this.row = row;
         this.reports = reports;
         this.worker = worker;
@@ -154,8 +157,9 @@ final class MembershipPlanExecutor {
                     if (error == null) {
                         next.run();
                     } else {
-                        reply.failed(ReplyCallbackFactory.refused("the new replica on " + MemberIds.nameOf(target.host())
-                                + " does not keep up: " + RpcClientUtils.text(error)));
+                        reply.failed(
+                                ReplyCallbackFactory.refused("the new replica on " + MemberIds.nameOf(target.host())
+                                        + " does not keep up: " + RpcClientUtils.text(error)));
                     }
                 });
     }

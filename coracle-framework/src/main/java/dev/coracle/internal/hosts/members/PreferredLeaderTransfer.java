@@ -64,7 +64,8 @@ record PreferredLeaderTransfer(
                         } else if (deadlineNanos - local.clock().nanoTime() > 0) {
                             next.run();
                         } else {
-                            reply.failed(ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, RpcClientUtils.text(error)));
+                            reply.failed(
+                                    ReplyCallbackFactory.failure(Failure.Kind.TIMED_OUT, RpcClientUtils.text(error)));
                         }
                     });
         }

@@ -1,10 +1,10 @@
 package dev.coracle.internal.hosts.planner;
 
 import dev.coracle.internal.base.MemberIds;
+import dev.coracle.internal.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.catalogue.GroupCatalogueCommand.Rearrange;
 import dev.coracle.internal.catalogue.GroupCatalogueState;
 import dev.coracle.internal.catalogue.GroupDeclaration;
-import dev.coracle.internal.catalogue.DesiredGroupHosts;
 import dev.coracle.internal.catalogue.GroupMetadata;
 import dev.coracle.internal.catalogue.ReplicaAssignment;
 import dev.coracle.internal.catalogue.ReplicaMetadata;
@@ -657,7 +657,8 @@ public final class PlacementPlanner {
                         && (target == 0 || survey.answers(host)))
                 .count();
         int minVoters = (int) Math.min(replicas, state.hosts().size() + waiting);
-        DesiredGroupHosts next = new DesiredGroupHosts(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
+        DesiredGroupHosts next =
+                new DesiredGroupHosts(hosts, new ReplicaAssignment(replicas, minVoters, leader, target));
         if (next.hosts().equals(row.hosts(false)) && next.assignment().equals(row.assignment())) {
             return false;
         }

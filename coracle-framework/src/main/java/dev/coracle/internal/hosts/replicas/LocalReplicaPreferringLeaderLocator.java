@@ -58,8 +58,8 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
             attempt.giveUp(ReplyCallbackFactory.refused(slot.status().whyNotRunning()));
             return null;
         } else if (row == null || (local == null && row.replicas().size() == 1 && row.replicaOn(ownHost) != null)) {
-            attempt.failed(
-                    ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, slot.status().whyNotRunning()));
+            attempt.failed(ReplyCallbackFactory.failure(
+                    Failure.Kind.NO_LEADER, slot.status().whyNotRunning()));
             return null;
         } else if (task instanceof DeliverMessagesTask deliver
                 && deliver.delivery().recipientCluster() != row.clusterId()) {

@@ -4,8 +4,8 @@ import dev.coracle.internal.application.ApplicationCodeInvoker;
 import dev.coracle.internal.base.ReplyCallbackFactory;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
 import dev.coracle.internal.member.GroupRpcDispatcher;
-import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.request.LeaderTaskCodec;
+import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.rpc.CallKind;
 import dev.coracle.node.Failure;
 import dev.coracle.raft.RawNode;
@@ -33,7 +33,10 @@ public final class ReplicaCallHandler implements CallHandler {
      *     a forwarded request unknown
      */
     ReplicaCallHandler(
-            GroupRpcDispatcher group, DeferredRaftNodeReference node, SerializationWorkQueue queue, BooleanSupplier inTransit) {
+            GroupRpcDispatcher group,
+            DeferredRaftNodeReference node,
+            SerializationWorkQueue queue,
+            BooleanSupplier inTransit) {
         this.group = group;
         this.node = node;
         this.inTransit = inTransit;
@@ -89,8 +92,8 @@ public final class ReplicaCallHandler implements CallHandler {
 
         @Override
         public void abandon() {
-            responder.answer(
-                    LeaderTaskCodec.failure(ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, SerializationWorkQueue.BLOCKED)));
+            responder.answer(LeaderTaskCodec.failure(
+                    ReplyCallbackFactory.failure(Failure.Kind.OVERLOADED, SerializationWorkQueue.BLOCKED)));
         }
     }
 }

@@ -16,14 +16,13 @@ import dev.coracle.internal.future.CallbackDispatcher;
 import dev.coracle.internal.hosts.members.HostedMembershipProtocol;
 import dev.coracle.internal.hosts.root.ReplicaPlacementCoordinator;
 import dev.coracle.internal.local.DeferredNetworkReference;
-import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.local.DeferredRaftNodeReference;
-import dev.coracle.internal.member.GroupProcessServiceProvider;
+import dev.coracle.internal.local.MemberLifecycle;
 import dev.coracle.internal.member.GroupMemberAssembler;
+import dev.coracle.internal.member.GroupProcessServiceProvider;
 import dev.coracle.internal.member.MemberThreadsAndListeners;
 import dev.coracle.internal.member.RaftNodeStarter;
 import dev.coracle.internal.membership.MembershipProtocol;
-import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.request.LeaderRequestRouter;
 import dev.coracle.internal.request.NonCoracleLeaderRequestForwarder;
 import dev.coracle.internal.request.PendingRequestTracker;
@@ -31,6 +30,7 @@ import dev.coracle.internal.request.RequestRetryQueue;
 import dev.coracle.internal.request.RequestTraceFactory;
 import dev.coracle.internal.request.ResultDecoder;
 import dev.coracle.internal.request.RetryAndDeadlineScheduler;
+import dev.coracle.internal.request.SerializationWorkQueue;
 import dev.coracle.internal.route.MonitoredPeerRegistry;
 import dev.coracle.internal.route.RemoteRequestRouter;
 import dev.coracle.internal.route.RequestClockAndTimeouts;
@@ -145,7 +145,9 @@ public final class ReplicaFactory {
         if (type != null && type.isService()) {
             World.Threads own = pools.forGroup(group, reserved).reserved();
             return new GroupThreads(
-                    own, guard.protect(new CallbackDispatcher(own, null)), new SerializationWorkQueue(own.codecs(), timer));
+                    own,
+                    guard.protect(new CallbackDispatcher(own, null)),
+                    new SerializationWorkQueue(own.codecs(), timer));
         }
         World.Threads threads = pools.forGroup(group, reserved);
         return new GroupThreads(

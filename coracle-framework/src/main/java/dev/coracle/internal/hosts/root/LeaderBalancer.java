@@ -59,10 +59,12 @@ public final class LeaderBalancer {
                 .filter(group -> group.row().assignment() == null || group.leads())
                 .toList();
         if (own.isEmpty() && others.isEmpty() && !catalogue.state().groups().isEmpty()) {
-            reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " runs no replica; ask a host that votes"));
+            reply.failed(
+                    ReplyCallbackFactory.refused(MemberIds.nameOf(host) + " runs no replica; ask a host that votes"));
             return;
         }
-        LeaderRebalanceResultCollector balancing = new LeaderRebalanceResultCollector(own.size() + others.size(), reply);
+        LeaderRebalanceResultCollector balancing =
+                new LeaderRebalanceResultCollector(own.size() + others.size(), reply);
         balancing.balance(own, deadlineNanos);
         others.forEach(id -> balancing.ask(context, id, deadlineNanos - timing.nanoTime()));
     }

@@ -178,7 +178,8 @@ public final class ReplicaMoveCoordinator {
         List<Rearrange.Step> steps = overview.plan().due();
         List<Dropped.Stop> orphans = orphans(overview.state());
         if (!orphans.isEmpty()) {
-            commands.proposeOwn(new Dropped(orphans), ReplyCallbackFactory.of(result -> endRound(), failure -> endRound()));
+            commands.proposeOwn(
+                    new Dropped(orphans), ReplyCallbackFactory.of(result -> endRound(), failure -> endRound()));
         } else if (steps.isEmpty() || editor.hold().isHeld()) {
             endRound();
         } else {

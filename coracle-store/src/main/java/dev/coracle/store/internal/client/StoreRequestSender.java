@@ -119,8 +119,8 @@ public final class StoreRequestSender {
 
     /** Logs a retry, since the application has no other way to learn why a lock or a watch makes no progress. */
     private void warnOfRetry(Throwable failure) {
-        maybeWarn(
-                "a lock or a watch tries again: " + StoreExceptionFactory.cause(failure).getMessage());
+        maybeWarn("a lock or a watch tries again: "
+                + StoreExceptionFactory.cause(failure).getMessage());
     }
 
     /** Logs a warning, unless one was logged in the last ten seconds. */
@@ -202,7 +202,8 @@ public final class StoreRequestSender {
             outcome.completeExceptionally(StoreExceptionFactory.orFull(raft));
         } else if (deadlineNanos - scheduler.nanoTime() <= PAUSE_NANOS) {
             if (expired) {
-                outcome.completeExceptionally(StoreExceptionFactory.retryable(raft.kind(), String.valueOf(raft.getMessage())));
+                outcome.completeExceptionally(
+                        StoreExceptionFactory.retryable(raft.kind(), String.valueOf(raft.getMessage())));
             } else {
                 failAsNotStarted(outcome);
             }

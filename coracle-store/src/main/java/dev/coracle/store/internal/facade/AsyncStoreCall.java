@@ -1,9 +1,9 @@
 package dev.coracle.store.internal.facade;
 
 import dev.coracle.RaftException;
+import dev.coracle.store.internal.client.StoreCallTrace;
 import dev.coracle.store.internal.client.StoreCallbackScheduler;
 import dev.coracle.store.internal.client.StoreResultFuture;
-import dev.coracle.store.internal.client.StoreCallTrace;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;

@@ -89,9 +89,10 @@ final class LockOwnerResolver {
                 ? CompletableFuture.completedFuture(Optional.empty())
                 : keys.lease(entry.lease())
                         .thenApply(this::granted)
-                        .exceptionallyCompose(failure -> StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)
-                                ? CompletableFuture.completedFuture(Optional.empty())
-                                : CompletableFuture.failedFuture(failure));
+                        .exceptionallyCompose(
+                                failure -> StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)
+                                        ? CompletableFuture.completedFuture(Optional.empty())
+                                        : CompletableFuture.failedFuture(failure));
         return value(entry.key())
                 .thenCombine(
                         since,

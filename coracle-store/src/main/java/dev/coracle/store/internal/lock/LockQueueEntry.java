@@ -95,8 +95,8 @@ final class LockQueueEntry {
             CompletableFuture<Result.Txn> result = new CompletableFuture<>();
             scheduler.whenDone(
                     puts.send(() -> withdrawing.get()
-                            ? CompletableFuture.failedFuture(
-                                    StoreExceptionFactory.retryable(RaftException.Kind.TIMED_OUT, "the claim was withdrawn"))
+                            ? CompletableFuture.failedFuture(StoreExceptionFactory.retryable(
+                                    RaftException.Kind.TIMED_OUT, "the claim was withdrawn"))
                             : lease.presence.writeWithName(txn, ttl)),
                     (reply, failure) -> onPlaced(reply, failure, result),
                     thrown -> onPlaced(null, RaftException.of(thrown), result));

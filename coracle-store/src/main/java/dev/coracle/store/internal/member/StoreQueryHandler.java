@@ -102,7 +102,8 @@ public final class StoreQueryHandler {
                     state.clusterId(), ReadAndConditionExecutor.paged().read(state, Op.all(page.get())));
         } else if (request instanceof Request.Inspect inspect) {
             LeaseState lease = state.lease(inspect.id());
-            List<ByteString> keys = inspect.withKeys() ? ReadAndConditionExecutor.bounded().keysOf(lease) : List.of();
+            List<ByteString> keys =
+                    inspect.withKeys() ? ReadAndConditionExecutor.bounded().keysOf(lease) : List.of();
             return new StoreResponse.OfLease(
                     state.clusterId(),
                     state.revision(),

@@ -47,8 +47,10 @@ public final class Applying {
     }
 
     public Result.Get get(Op.Get get) {
-        return (Result.Get)
-                ReadAndConditionExecutor.bounded().read(state, Op.all(get)).results().get(0);
+        return (Result.Get) ReadAndConditionExecutor.bounded()
+                .read(state, Op.all(get))
+                .results()
+                .get(0);
     }
 
     public List<String> keys(Op.Get get) {

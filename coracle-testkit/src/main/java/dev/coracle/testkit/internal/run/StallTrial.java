@@ -108,7 +108,9 @@ final class StallTrial {
             // With small heaps, the leader may already have compacted the events that the member has missed. In that
             // case, accept a watch that fails with COMPACTED in place of the event.
             var unused = watch.ended().whenComplete((ended, failure) -> {
-                if (hasSmallHeaps && failure != null && StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)) {
+                if (hasSmallHeaps
+                        && failure != null
+                        && StoreExceptionFactory.is(StoreException.Kind.COMPACTED, failure)) {
                     heard.complete(true);
                 }
             });
