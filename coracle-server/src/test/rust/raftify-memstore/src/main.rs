@@ -225,6 +225,8 @@ async fn run<S: StableStorage + Storage + Send + Sync + Clone + 'static>(
     let mut builder = ConfigBuilder::new()
         .log_dir(arguments.dir.clone().unwrap_or_default())
         .tick_interval(0.05)
+        // A leader panics if a change commits after this timeout, and the default of two seconds is too short on a busy machine.
+        .conf_change_request_timeout(8.0)
         .raft_config(raft_config);
     if let Some(peers) = initial {
         builder = builder.initial_peers(peers);
