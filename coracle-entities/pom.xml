@@ -46,7 +46,11 @@
             <goals><goal>test-jar</goal></goals>
             <configuration>
               <skip>false</skip>
-              <includes><include>dev/coracle/entities/simulation/**</include><include>**/ShardAccess.class</include></includes>
+              <includes>
+                <include>dev/coracle/entities/simulation/**</include>
+                <include>**/ShardAccess*.class</include>
+                <include>**/SubmittedAttempt*.class</include>
+              </includes>
             </configuration>
           </execution>
         </executions>

@@ -2,6 +2,7 @@ package dev.coracle.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +25,8 @@ final class Bystander implements AutoCloseable {
     private volatile boolean closing;
 
     Bystander(String address) throws InterruptedException {
-        store = Store.connect(address);
+        // The lease outlasts a busy machine, where the default of ten seconds can pass without a renewal.
+        store = Store.builder().leaseTtl(Duration.ofMinutes(1)).connect(client -> client.addresses(address));
         hold = store.lock(KEY).acquire();
         watch = store.keys().watch(Span.of(KEY), write() + 1, heard::add);
         writing = CompletableFuture.runAsync(this::writeAndListen, task -> new Thread(task, KEY).start());
