@@ -77,7 +77,7 @@ final class BackupTarget {
         }
     }
 
-    @SuppressWarnings("SystemConsoleNull") // Before Java 22, null means there is no terminal.
+    @SuppressWarnings("SystemConsoleNull") // Before Java 22, a null console means there is no terminal.
     private static boolean isTerminal() {
         Console console = System.console();
         try {

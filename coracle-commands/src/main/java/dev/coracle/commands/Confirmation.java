@@ -20,7 +20,7 @@ final class Confirmation {
      * immediately if {@code yes} is set or there is no terminal. This method waits instead of prompting, because a
      * prompt would block scripts that run at a terminal without {@code --yes}.
      */
-    @SuppressWarnings("SystemConsoleNull") // Java 22-24 never return null, so scripts wait too.
+    @SuppressWarnings("SystemConsoleNull") // On Java 22-24 the console is never null, so scripts wait too.
     static void allowCancel(PrintWriter out, boolean yes) {
         out.flush();
         if (yes || System.console() == null) {

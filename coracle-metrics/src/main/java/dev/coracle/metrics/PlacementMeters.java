@@ -26,7 +26,7 @@ final class PlacementMeters {
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long STALLED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** A move and the number of bytes that it has transferred. */
+    /** A replica move, with the number of bytes transferred so far. */
     private record Stage(PlacementStatus.Move move, long bytes) {}
 
     private final BooleanSupplier leads;
@@ -83,8 +83,8 @@ final class PlacementMeters {
         if (nanoTime.getAsLong() - sampledNanos >= FRESH_NANOS) {
             sample = null;
             if (leads.getAsBoolean()) {
-                // Wait briefly for a fresh placement status. If it does not arrive in time, which always happens while
-                // some host is frozen, use the status that the previous scrape requested.
+                // Wait briefly for a fresh placement status. If none arrives in time, use the status that the previous
+                // scrape requested. That is always the case while a host is unresponsive.
                 LatestStatus.await(placement.refresh(LatestStatus.PATIENCE_NANOS), LatestStatus.PATIENCE_NANOS);
                 sample = placement.get();
             }

@@ -149,7 +149,7 @@ public final class StoreMetrics implements MeterBinder, AutoCloseable {
         return status == null || hasStopped() ? Double.NaN : (double) value.applyAsLong(status);
     }
 
-    /** Returns whether the member is absent or has stopped, so that the store's size is unknown. */
+    /** Returns whether this process has no running store member, in which case the store's size is unknown. */
     private boolean hasStopped() {
         return store.member().map(member -> member.stopped().isDone()).orElse(true);
     }

@@ -177,8 +177,8 @@ final class TypeMeters {
                 registrations.add(
                         registry,
                         meter.isCounter()
-                                // Micrometer references the second argument only weakly. The lambda holds a strong
-                                // reference to this object, which keeps it from being garbage collected.
+                                // Micrometer holds only a weak reference to the second argument. The lambda captures
+                                // "this" strongly, so that this object is not garbage collected.
                                 ? FunctionCounter.builder(meter.name(), this, weak -> combine(type, value, false))
                                         .description(description)
                                         .tags(tags.and("type", type))

@@ -199,8 +199,8 @@ public final class FileDisk implements Disk {
         } catch (AtomicMoveNotSupportedException e) {
             return false;
         } catch (NoSuchFileException e) {
-            // This error is inconclusive. The directories may be on the same mount, or this operating system may check
-            // for a missing file before it checks the mounts. So fall back to comparing device numbers.
+            // A NoSuchFileException does not prove that the directories are on the same mount, because the operating
+            // system may check for a missing file first. So fall back to comparing device numbers.
         }
         return !one.getFileSystem().supportedFileAttributeViews().contains("unix")
                 || Files.getAttribute(one, "unix:dev").equals(Files.getAttribute(other, "unix:dev"));
@@ -245,7 +245,8 @@ public final class FileDisk implements Disk {
         File file = directory.toFile();
         long usable = file.getUsableSpace();
         if (usable == 0 && file.getTotalSpace() == 0) {
-            // A total size of 0 does not mean a full disk: either the call failed, or the file system reports no sizes.
+            // Both sizes are 0, which does not mean a full disk. Either the size query failed, or the file system does
+            // not report sizes.
             if (Files.notExists(directory)) {
                 throw new NoSuchFileException(directory.toString());
             }

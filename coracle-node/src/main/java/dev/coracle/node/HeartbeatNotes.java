@@ -41,8 +41,9 @@ public interface HeartbeatNotes {
      * Returns the highest commit index that the application has found in the heartbeat attachments passed to
      * {@link #received}. The default implementation returns 0.
      *
-     * <p>A follower uses this index to detect that it is lagging, and then reports itself as not ready. It normally
-     * learns the leader's commit index from append messages, but it receives none while it waits for a snapshot.
+     * <p>A follower uses this index to detect that it is lagging, and then reports itself as not ready. A follower
+     * normally learns the leader's commit index from append messages, but gets no append messages while it waits for a
+     * snapshot.
      */
     default long knownCommit() {
         return 0;

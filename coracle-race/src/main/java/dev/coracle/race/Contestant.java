@@ -58,7 +58,9 @@ public enum Contestant {
         return Titles.of(this);
     }
 
-    /** Returns the name of this system's {@link Node} class. The disk baseline has none. */
+    /**
+     * Returns the name of the class that implements {@link Node} for this system. The disk baseline has no such class.
+     */
     String nodeClass() {
         return PACKAGE + node;
     }
@@ -71,8 +73,8 @@ public enum Contestant {
     }
 
     /**
-     * Returns the places where this system supports callers. Only Coracle's followers forward requests, and Aeron's
-     * nodes accept commands only from clients.
+     * Returns from where the benchmark can send requests to this system: the leader, a follower or a client. Only
+     * Coracle's followers forward requests, and Aeron accepts commands only from clients.
      */
     List<Callers> callers() {
         return switch (this) {

@@ -54,8 +54,8 @@ sealed interface Order {
     }
 
     /**
-     * A command that kills the leader's process. The response is the number of nanoseconds until the target
-     * acknowledges a write.
+     * A command that kills the leader's process. The response is the nanoseconds until {@code target}, a node or the
+     * client, next acknowledges a write.
      */
     record Kill(int target, long leaderPid) implements Order {
         @Override

@@ -46,7 +46,9 @@ public record Plan(
         FAILOVER
     }
 
-    /** Returns a plan for a single measurement of Coracle in one process, with writes sent at the leader. */
+    /**
+     * Returns a plan that measures Coracle once, in a single process, with callers that write directly to the leader.
+     */
     public static Plan atLeader(Load load, int size) {
         return new Plan(
                 List.of(Contestant.CORACLE),
@@ -113,11 +115,11 @@ public record Plan(
     }
 
     /**
-     * Returns the configurations to measure after {@code afterSeconds} of load, in their order for one turn. In
-     * side-by-side mode, every second turn is reversed, so that neither of two compared configurations always runs
-     * later.
+     * Returns the configurations to measure after {@code afterSeconds} of load, in the order for one pass over them. In
+     * side-by-side mode every second pass is reversed, so that no configuration always runs after the one that it is
+     * compared with.
      *
-     * @param turn the 0-based number of the turn, counted across all rounds
+     * @param turn the 0-based number of the pass, counted across all rounds
      */
     List<Cell> order(int afterSeconds, int turn) {
         boolean backwards = mode == Mode.SIDE_BY_SIDE && turn % 2 == 1;

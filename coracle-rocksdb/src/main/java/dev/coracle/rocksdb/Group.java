@@ -30,7 +30,7 @@ final class Group {
     /** The log index of the newest snapshot that has been recorded in this group's log. */
     long snapshotIndex;
 
-    // The next two fields hold the snapshot index and the commit index as they were at the last sync.
+    // The snapshot index and the commit index as of the last sync.
     long durableSnapshotIndex;
     long durableCommit;
 
@@ -54,7 +54,10 @@ final class Group {
         this.readableHistory = history.number;
     }
 
-    /** Records that the pending batch was written, and that it is durable if {@code synced} is true. */
+    /**
+     * Records that this group's pending changes were written to the database, and are durable if {@code synced} is
+     * true.
+     */
     void written(boolean synced) {
         readableHistory = history.number;
         if (synced) {

@@ -145,10 +145,10 @@ final class StateDatabase {
      * Returns the size of this database's active write buffer, as counted against the shared memory budget. Returns 0
      * if the application has configured its own write buffer manager. This method is thread-safe.
      */
-    @SuppressWarnings("ReferenceEquality") // Checks for the same WriteBufferManager instance.
+    @SuppressWarnings("ReferenceEquality") // Compares write buffer managers by identity on purpose.
     long sharedBufferBytes() {
-        // Add one allocation block, because RocksDB's size property does not include the unused part of the buffer's
-        // last block.
+        // RocksDB allocates the write buffer in blocks, and its size property omits the unused part of the last block.
+        // Add one block to cover that part.
         return options.writeBufferManager() != memory.buffers || property("rocksdb.num-entries-active-mem-table") == 0
                 ? 0
                 : property("rocksdb.cur-size-active-mem-table") + SharedMemory.BLOCK_BYTES;
@@ -200,8 +200,8 @@ final class StateDatabase {
             throw new IOException("the disk of " + directory + " is full: " + usable
                     + " bytes are free, and a checkpoint needs " + needed + ". Nothing is lost; free space");
         }
-        // Allow the flush to stall writes. Otherwise, RocksDB would delay the flush until pending compactions have
-        // finished.
+        // Flush now even if that stalls writes. Without this option, RocksDB would delay the flush until pending
+        // compactions have finished.
         try (FlushOptions immediately =
                 new FlushOptions().setAllowWriteStall(true).setWaitForFlush(wait)) {
             db.flush(immediately);
@@ -228,7 +228,7 @@ final class StateDatabase {
 
     private void linkFiles(RocksDB.LiveFiles live, Path target) throws IOException {
         for (String file : live.files) {
-            String name = file.substring(1); // Drop the leading slash.
+            String name = file.substring(1); // RocksDB's names start with a slash.
             Path from = directory.resolve(name);
             Path to = target.resolve(name);
             if (neverChanges(name)) {

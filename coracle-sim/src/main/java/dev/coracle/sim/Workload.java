@@ -69,7 +69,7 @@ final class Workload {
         long deadline = cluster.clock().nanoTime() + 10_000_000 + random.nextInt((int) PATIENCE_NANOS);
         Answer<@Nullable Object> answer = new Answer<>() {
             @Override
-            @SuppressWarnings("NullAway") // NullAway misses the nullable type argument.
+            @SuppressWarnings("NullAway") // NullAway ignores that Answer's type argument is nullable.
             public void done(@Nullable Object index) {
                 super.done(index);
                 acknowledged.add(number);

@@ -67,8 +67,8 @@ final class Codecs {
     }
 
     /**
-     * Returns the result codec without wrapping it in {@code Codec.nullable}. Clients use this codec, because the
-     * members tell a client whether their results are wrapped.
+     * Returns the result codec without wrapping it in {@code Codec.nullable}. A client uses this codec, because it
+     * learns from the members whether it needs to add that wrapper.
      */
     Codec<Object> plainResults() {
         return find(1, "results", false);
@@ -116,9 +116,9 @@ final class Codecs {
     }
 
     /**
-     * Throws if the application has any bean of the class {@code kind}. Call this when no such bean matches the state
-     * machine's command type. A mismatched bean would otherwise be silently ignored, and the mistake would show only
-     * during an upgrade or an outage.
+     * Throws if the application has any bean of the class {@code kind}. Call this after finding no such bean for the
+     * state machine's command type. Any bean of that class is then for the wrong type, and silently ignoring it would
+     * hide the mistake until an upgrade or an outage.
      */
     private void refuseOthers(Class<?> kind) {
         String[] names = beans.getBeanNamesForType(kind);

@@ -33,7 +33,7 @@ class EntitiesAutoConfiguration {
         return new EntitiesBeans(environment);
     }
 
-    // An application that defines its own host injects this bean as an EntityHost.Container.
+    // An application that builds its own RaftHost can inject this bean as its EntityHost.Container.
     @Bean(EntityBeanContainer.BEAN_NAME)
     @ConditionalOnBean(RaftHost.class)
     EntityBeanContainer coracleEntityBeanContainer(ConfigurableApplicationContext context) {

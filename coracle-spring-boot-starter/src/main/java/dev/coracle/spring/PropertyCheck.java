@@ -143,9 +143,9 @@ final class PropertyCheck {
                         text + "; correct or remove it, see " + group.nameOf(critical.setting()));
             }
         }
-        // The prefixes "coracle" and "coracle.store" are checked separately. The first check already warns of unknown
-        // names directly under "coracle.store". To avoid duplicate warnings, the second check warns only of unknown
-        // names that are nested inside a known store setting.
+        // Avoid duplicate warnings. The check of the prefix "coracle" already warns of unknown names directly under
+        // "coracle.store". The separate check of "coracle.store" therefore warns only of unknown names that are nested
+        // inside a known store setting.
         if (group == Group.APPLICATION || StoreRequested.isSetting(property.getName())) {
             LogFactory.getLog(PropertyCheck.class).warn(text);
         }

@@ -289,9 +289,9 @@ record RaftProperties(
                     group.nameOf("founders") + ": " + founders + " must not be given with " + group.nameOf("members")
                             + " or " + group.nameOf("bootstrap") + ", which also say how a member without data begins");
         }
-        // The "members" property may come from a shared configuration file, and Spring offers no way to unset a map.
-        // Therefore ignore it if "join" is set, or in a test that overrides the configuration to run in memory on a
-        // random port.
+        // Ignore the "members" property if "join" is set, or if a test has overridden the configuration to run in
+        // memory on a random port. The property may come from a shared configuration file, and Spring offers no way to
+        // unset a map.
         boolean isTestOnAnyPort =
                 inMemory && dataDirectory != null && raftAddress != null && raftAddress.endsWith(":0");
         if (members == null) {

@@ -95,8 +95,8 @@ final class Housekeeping implements Agent {
     private volatile boolean largeSyncs;
 
     /**
-     * The sync position that was last recorded on disk. It is stored in the file {@code marks}, and that field becomes
-     * null once a write to the file has failed.
+     * The sync position that was last recorded on disk. The next field, {@code marks}, is the file that stores it, or
+     * null once a write to that file has failed.
      */
     private SyncedMark written;
 
@@ -357,8 +357,8 @@ final class Housekeeping implements Agent {
         released.remove();
         // Close the file, so that a concurrent reader gets an error instead of reused bytes.
         oldest.file().close();
-        // Check whether the renamed file exists even if this call did not rename it. An earlier call may have renamed
-        // the file and then failed.
+        // Look for the renamed file on disk, even if this call did not rename it. An earlier call may have renamed the
+        // file and then failed before recording it as reusable.
         if (disk.exists(kept)) {
             reusable = kept;
         }

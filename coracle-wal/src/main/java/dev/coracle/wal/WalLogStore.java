@@ -111,7 +111,7 @@ public final class WalLogStore implements LogStore {
 
     private long syncedRecords;
 
-    /** The time of the last check that the current segment still exists under its name. */
+    /** The time of the last check that the current segment's file has not been deleted or renamed. */
     private long placeSeenNanos;
 
     private boolean mustSync;
@@ -169,9 +169,9 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Appends another record for the snapshot that recovery has chosen, and syncs it. The log may end with the record
-     * of a newer snapshot that was never committed, and the repeated record makes later recoveries ignore that one. If
-     * this method fails, it closes the log's background worker.
+     * Appends and syncs a second record for the snapshot that recovery has chosen. The log may end with the record of a
+     * newer snapshot that was never committed. The appended record makes later recoveries ignore that newer snapshot.
+     * If this method fails, it closes the log's background worker.
      */
     void repeatSnapshot(SnapshotMetadata snapshot) throws IOException {
         boolean done = false;
@@ -373,8 +373,8 @@ public final class WalLogStore implements LogStore {
             if (!isLackOfSpace(e)) {
                 throw e;
             } else if (writer.flushedOffset() > syncedOffset) {
-                // Some records are not synced yet, so fail the log permanently. On NFS, the disk-full error may belong
-                // to the earlier write of those records, and the next sync would not report the error again.
+                // Fail the log permanently, because unsynced records may have been lost. On NFS, this disk-full error
+                // may really come from the earlier write of those records, and the next sync would not report it again.
                 throw new IOException("the disk got full while records were not synced (" + e.getMessage() + ")", e);
             }
             return false;
@@ -437,8 +437,8 @@ public final class WalLogStore implements LogStore {
                 index,
                 durableSnapshotIndex,
                 durableCommit);
-        // Find the first segment that starts at or after the index, and keep the segment before it too. That earlier
-        // segment may contain the snapshot's record.
+        // Keep the last segment that starts before "index", and all later segments. That segment may contain the record
+        // of the snapshot at "index".
         int keepFrom = -1;
         int position = 0;
         for (Segment segment : segments) {
@@ -611,7 +611,8 @@ public final class WalLogStore implements LogStore {
      */
     private void requirePlace(Segment segment) throws IOException {
         long now = options.clock().nanoTime();
-        // Also check if no time has passed, because the default clock never advances.
+        // Also check the file if the time is unchanged. The default clock never advances, so the interval would never
+        // elapse.
         if (now == placeSeenNanos || now - placeSeenNanos >= PLACE_NANOS) {
             placeSeenNanos = now;
             if (segment.isGone()) {
@@ -636,8 +637,8 @@ public final class WalLogStore implements LogStore {
         long begin = options.clock().nanoTime();
         Housekeeping.Spare spare = housekeeping.take();
         if (spare == null) {
-            // A large write may be only partly done, and then continues in the new segment. So the new segment needs
-            // its header plus the space that was reserved for the rest of that write.
+            // The segment may be switched in the middle of a large write. The new segment therefore needs room for its
+            // header, plus the space that was reserved for the rest of that write.
             long needed = LARGEST_HEAD_BYTES + Math.max(0, reservedBytes - syncedOffset);
             spare = createUnprepared(needed);
             if (spare == null) {

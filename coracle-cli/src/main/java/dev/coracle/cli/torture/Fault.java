@@ -51,7 +51,10 @@ enum Fault {
         return this == KILL_ALL || this == POWER_ALL;
     }
 
-    /** Checks whether this fault destroys a member's data, which is safe only if all other members are intact. */
+    /**
+     * Checks whether this fault destroys a member's data. Such a fault is safe to inject only while all other members
+     * have their data.
+     */
     boolean destroysData() {
         return this == REPLACE || this == DAMAGE;
     }

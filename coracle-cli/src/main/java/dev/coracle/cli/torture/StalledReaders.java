@@ -60,7 +60,8 @@ final class StalledReaders implements AutoCloseable {
     }
 
     private static void stall(String address) throws InterruptedException {
-        // No response is ever requested, so gRPC stops reading when the window is full.
+        // This listener's calls never ask for a response message, so gRPC stops reading once its flow-control window is
+        // full.
         ClientCall.Listener<ByteString> deaf = new ClientCall.Listener<>() {};
         ManagedChannel channel = connect(address);
         try {

@@ -31,8 +31,8 @@ public final class LedgerHost {
     }
 
     /**
-     * Configures a host to run the account shards, and to append their balance changes (bookings) to the file
-     * {@code statement}. The {@code settings} function can customize the shards' group type.
+     * Configures a host to run the account shards. The host appends the accounts' balance changes (bookings) to the
+     * file {@code statement}. The {@code settings} function can customize the shards' group type.
      */
     public static RaftHostBuilder declare(
             RaftHostBuilder host, UnaryOperator<GroupType<?, ?, ?>> settings, Path statement) {

@@ -20,7 +20,7 @@ final class RaftexampleOptions {
         PROPOSED
     }
 
-    /** The consistency of reads. */
+    /** The consistency level of reads. */
     enum Read {
         LINEARIZABLE,
         LOCAL

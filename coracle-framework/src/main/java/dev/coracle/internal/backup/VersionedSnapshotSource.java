@@ -12,8 +12,9 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 
 /**
- * Wraps a group's snapshot, and raises the compatibility version in its header to the version that the cluster of hosts
- * requires. This is needed because the group's own log may record only a lower version.
+ * Wraps a hosted group's snapshot, and raises the compatibility version in its header to the version that the cluster
+ * of hosts requires. The snapshot takes its version from the group's own log, which may lag behind the cluster's
+ * requirement.
  */
 public final class VersionedSnapshotSource implements SnapshotStore.Source {
     private final SnapshotStore.Source source;
@@ -31,10 +32,10 @@ public final class VersionedSnapshotSource implements SnapshotStore.Source {
     }
 
     /**
-     * Returns the given snapshot with a header that requires at least the compatibility version {@code required}. The
+     * Returns a view of the given snapshot whose header has at least the compatibility version {@code required}. The
      * result takes ownership of {@code source}.
      *
-     * @param recorded the version that the group's own log entries already require; if it is high enough,
+     * @param recorded the compatibility version in the group's own log; if it is at least {@code required},
      *     {@code source} is returned unchanged
      */
     public static SnapshotStore.Source of(
@@ -56,9 +57,9 @@ public final class VersionedSnapshotSource implements SnapshotStore.Source {
     }
 
     /**
-     * Returns the underlying snapshot, without the higher required version that {@link #of} writes into its header. A
-     * backup needs the unmodified snapshot if log entries follow it, because those entries must be applied under the
-     * version that was in force when they were written.
+     * Returns the original snapshot, whose compatibility version {@link #of} has not raised. A backup needs the
+     * original if it also contains the log entries after the snapshot. Those entries must be applied under the version
+     * that was in force when they were written.
      */
     static BackupSource.Opened original(BackupSource.Opened opened) {
         return opened.source() instanceof VersionedSnapshotSource raised

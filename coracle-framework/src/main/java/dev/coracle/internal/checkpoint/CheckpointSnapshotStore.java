@@ -61,7 +61,8 @@ public final class CheckpointSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Returns a snapshot store for a stopped member, in which a checkpoint's stream includes the contents of its files.
+     * Returns a snapshot store for a stopped member. In this store, a checkpoint's stream includes the contents of the
+     * checkpoint's files.
      */
     public static SnapshotStore forStreams(CheckpointDirectories checkpoints) {
         return new CheckpointSnapshotStore(checkpoints, true, Runnable::run, task -> {});

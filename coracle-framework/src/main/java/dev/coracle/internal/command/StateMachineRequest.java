@@ -9,7 +9,7 @@ import dev.coracle.internal.request.LeaderTask;
 import dev.coracle.internal.request.LeaderTaskCodec;
 import org.jspecify.annotations.Nullable;
 
-/** A task whose result comes from the state machine and is encoded with the application's codec. */
+/** A request to the leader that the state machine answers. Its result is encoded with the application's codec. */
 interface StateMachineRequest<R extends @Nullable Object> extends LeaderTask<R> {
     Codec<R> results();
 

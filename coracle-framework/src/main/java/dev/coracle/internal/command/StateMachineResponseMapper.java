@@ -50,8 +50,8 @@ final class StateMachineResponseMapper<R extends @Nullable Object, T extends @Nu
 
     /**
      * Returns the exception to report for the whole call, given the exception of its last attempt. If an earlier
-     * attempt may still take effect, the returned exception says that the outcome is unknown. A permanent refusal by
-     * the state machine is returned unchanged.
+     * attempt may have taken effect, the result says that the outcome is unknown. A permanent refusal by the state
+     * machine is always returned unchanged, however.
      */
     private RaftException forAllTries(RaftException last) {
         boolean isFinal =

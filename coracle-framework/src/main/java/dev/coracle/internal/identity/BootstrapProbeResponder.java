@@ -81,9 +81,9 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
     }
 
     /**
-     * Stops offering this empty data directory for a new cluster, and returns true. If {@link #promises} differs from
-     * {@code expectedPromises}, does nothing and returns false. A difference means that the directory was offered again
-     * in the meantime, so another process may have included this process in a new cluster.
+     * Stops telling other processes that this one is available for a new cluster, and returns true. Does nothing and
+     * returns false if {@link #promises} differs from {@code expectedPromises}. In that case another process has been
+     * told so in the meantime, and may have included this process in a new cluster.
      */
     synchronized boolean decide(long expectedPromises) {
         decided = promises == expectedPromises;
@@ -109,7 +109,7 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
         }
     }
 
-    /** Records that an address has no member of this cluster. */
+    /** Records that no member of this cluster runs at the given address. */
     synchronized void clear(String address, boolean isStranger) {
         if (suspects.remove(address) && isStranger && strangers.size() < MAX_ADDRESSES) {
             strangers.add(address);
@@ -167,7 +167,7 @@ final class BootstrapProbeResponder implements Admission, CallHandler, Transport
         return settings.certificateRoles ? roles.apply(connection).mayCall(CallKind.of(kind)) : Verdict.ACCEPTED;
     }
 
-    // No Raft streams are open on this port, so the message callbacks do nothing.
+    // This port accepts no Raft messages yet, so the methods below do nothing.
 
     @Override
     public boolean offer(long group, Message message) {

@@ -78,9 +78,8 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
         counters.leaderChanged(leader, clock.nanoTime());
         effects.onLeader(leader, term);
         if (leader != node.id()) {
-            // Notify the pending queries on this thread, because the worker may be blocked on the disk. If a query
-            // hangs here, its client must be told so before the client finds the new leader and retries the query
-            // there.
+            // Notify the pending queries on this thread, because the worker thread may be blocked on the disk. If a
+            // query hangs on this member, its client must learn that before it retries the query on the new leader.
             queries.onLeadershipLost();
         }
         worker.execute(() -> {
@@ -113,8 +112,8 @@ public final class GroupStateChangeDispatcher implements RaftObserver {
     }
 
     /**
-     * Writes a log message about a membership change. For the old changes that are replayed at startup, only the final
-     * membership is reported, because the others could be mistaken for new changes.
+     * Writes a log message about a membership change. Of the changes that are replayed at startup, only the last one is
+     * logged, because the others could be mistaken for new changes.
      */
     private void logMembers(Membership current) {
         if (!node.wasRecovered(current.index())) {

@@ -172,7 +172,8 @@ public record JoinTask(long id, String address, long incarnation) implements Lea
             return;
         }
         JoiningNodeInfo found = joiner;
-        // Check again: in the meantime the node may have been added through another member, and even removed again.
+        // Check the membership again. While the node was being called, another member may have added it, or even added
+        // and removed it.
         local.withMembership(deadlineNanos, reply, members -> {
             if (needsAdding(members, local, deadlineNanos, reply)) {
                 unlessFormerIsNeeded(

@@ -94,8 +94,8 @@ public final class LearnerPromoter {
     }
 
     /**
-     * Returns whether more promotion attempts have failed than a leader change or a concurrent membership change would
-     * explain.
+     * Returns whether promotion has failed too often to be explained by a leader change or a concurrent membership
+     * change.
      */
     public boolean isOverdue() {
         return failures.get() > ORDINARY_FAILURES;

@@ -80,8 +80,8 @@ public final class MemberRemovalHandler {
         CompletableFuture<Boolean> stopped = lifecycle.stopped().thenApply(reason -> true);
         timer.schedule(
                 () -> {
-                    // Do not report a timeout if the timer was closed. Closing the timer runs this task early, just
-                    // before the member stops.
+                    // The timer is closed just before the member stops, and then runs this task early. Do not report
+                    // that as a timeout.
                     if (!timer.isClosed()) {
                         stopped.complete(false);
                     }

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class PeerAddressRediscovery {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** The number of election timeouts between two searches. */
+    /** The interval between searches for the other members, in election timeouts. */
     private static final int CHECKS_PER_SEARCH = 3;
 
     /** The time without a leader before the first warning. The interval then doubles, up to a limit. */

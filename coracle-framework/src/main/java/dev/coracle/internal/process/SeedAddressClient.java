@@ -164,7 +164,9 @@ final class SeedAddressClient {
         }
     }
 
-    /** Asks the other members whether the member described by a cluster file has been removed. */
+    /**
+     * Asks the other members whether this member, as identified by {@code found}, has been removed from the cluster.
+     */
     boolean wasRemoved(ClusterIdentityFile found) throws StartException {
         List<String> others = settings.seedAddresses().stream()
                 .filter(address -> !address.equals(settings.ownAddress()))

@@ -9,7 +9,7 @@ public abstract class LeaderRequestRouter {
     private final RequestRetryQueue parked;
     private final AtomicLong attempts = new AtomicLong();
 
-    @SuppressWarnings("this-escape") // The watchdog's constructor only stores "this".
+    @SuppressWarnings("this-escape") // Safe: the watchdog's constructor only stores the reference.
     private final RequestDeadlineWatchdog overruns = new RequestDeadlineWatchdog(this);
 
     protected LeaderRequestRouter(RequestRetryQueue parked) {
@@ -62,8 +62,8 @@ public abstract class LeaderRequestRouter {
     /** Schedules a retry after a delay. The retry happens earlier if the leader changes. */
     final void park(RetryingRequest<?> attempt, long delayNanos) {
         parked.add(attempt);
-        // Mark the request as parked only after adding it to the map. Otherwise a timer from an earlier retry could
-        // wake the request first, and its map entry would never be removed.
+        // Add the request to "parked" before marking it as parked. In the opposite order, a timer from an earlier retry
+        // could wake the request in between, and the request would then stay in "parked" forever.
         attempt.markParked();
         schedule(attempt::wake, delayNanos);
         if (hasStopped()) {

@@ -12,7 +12,7 @@ public interface RequestOrigin {
     <T extends @Nullable Object> RequestPromise<T> newPromise();
 
     /**
-     * Returns the leader to report in an exception, given the leader ID from the failure, or null if the leader is
+     * Returns the member with the given leader ID, to be reported in an exception. Returns null if the leader is
      * unknown.
      */
     @Nullable

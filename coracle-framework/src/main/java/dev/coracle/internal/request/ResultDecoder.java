@@ -4,8 +4,8 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.Failure;
 
 /**
- * Passes a response from another process to the request that awaits it, on a thread that is allowed to run the
- * application's codec.
+ * Delivers a response from another process to the waiting request, which decodes it. The implementation chooses a
+ * thread that is allowed to run the application's codec.
  */
 @FunctionalInterface
 public interface ResultDecoder {

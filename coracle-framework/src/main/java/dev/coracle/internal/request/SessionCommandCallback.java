@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * failures.
  *
  * <p>The difference matters if the command was sent more than once. After an ordinary failure, another attempt may
- * still have been applied. A refusal in the log is stored under the command's sequence number, so it proves that no
- * earlier or later attempt is applied.
+ * still have been applied. A refusal in the log is stored under the command's sequence number, which all attempts
+ * share. It therefore proves that no attempt has been or will be applied.
  */
 public interface SessionCommandCallback<T extends @Nullable Object> extends Reply<T> {
     /**

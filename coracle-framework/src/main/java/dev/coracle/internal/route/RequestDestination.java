@@ -11,7 +11,7 @@ import dev.coracle.node.Failure;
 public interface RequestDestination {
     TargetMember target();
 
-    /** Returns the ID of the member or host that is expected to perform the request. */
+    /** Returns the ID of the presumed leader, which is a host ID if the group runs on multi-group hosts. */
     long leader();
 
     /** Converts a member ID to the kind of ID that {@link #leader} returns, which is a host ID for hosted groups. */
@@ -22,7 +22,7 @@ public interface RequestDestination {
     /** Returns whether this destination may forward the request to the leader instead of performing it. */
     boolean relays();
 
-    /** Returns whether the locator would still send new requests to this destination. */
+    /** Returns whether the {@code LeaderLocator} would still choose this destination for a new request. */
     boolean isCurrent();
 
     /** Returns whether the {@code LeaderLocator} has learned of a different leader since it chose this destination. */
@@ -35,8 +35,8 @@ public interface RequestDestination {
     default void onOverdue() {}
 
     /**
-     * Called when an attempt has succeeded. {@code relayedTo} is the member that performed the request, or 0 if the
-     * target performed it itself.
+     * Called when an attempt has succeeded. {@code relayedTo} is the member to which this destination forwarded the
+     * request, or 0 if it did not forward the request.
      */
     default void onSuccess(long relayedTo) {}
 

@@ -29,10 +29,11 @@ public final class RpcClientUtils {
     private RpcClientUtils() {}
 
     /**
-     * Sends a request. An invalid address, which may have come from another member, is reported as unreachable.
+     * Sends a request. An invalid address fails the future as unreachable instead of throwing, because the address may
+     * have come from another member.
      *
-     * @param clusterId the receiver's cluster ID, or 0 for the default of {@code caller}: its own cluster on a member,
-     *     and no cluster on a client
+     * @param clusterId the receiver's cluster ID, or 0 for the default. A member's default is its own cluster, and a
+     *     client's default is no particular cluster
      */
     public static CompletableFuture<byte[]> send(
             Caller caller, long clusterId, String address, CallKind kind, byte[] request, Duration timeout) {
@@ -102,8 +103,8 @@ public final class RpcClientUtils {
     }
 
     /**
-     * Converts the error of a call to the leader to a failure. If another cluster responds at the leader's address, the
-     * leader is assumed to have moved, so the failure is retryable.
+     * Converts the error of a call to the leader into a {@code Failure}. If another cluster responds at the leader's
+     * address, the leader is assumed to have moved, so the failure is retryable.
      */
     public static Failure leaderFailure(Throwable error, long leader) {
         return isOtherCluster(error)
@@ -138,8 +139,9 @@ public final class RpcClientUtils {
 
     private static int rank(Throwable error) {
         if (!(cause(error) instanceof CallException call)) {
-            // An IllegalArgumentException only says that the address is invalid, so it gets the lowest score. Any other
-            // such error implies that a member has responded, which makes the error more useful for diagnosis.
+            // An IllegalArgumentException only says that the address is invalid, so it ranks lowest. Any other
+            // exception that is not a CallException means that a member has responded, which is more useful for
+            // diagnosis.
             return cause(error) instanceof IllegalArgumentException ? 0 : 5;
         }
         if (isLinkageFailure(call)) {
@@ -150,8 +152,8 @@ public final class RpcClientUtils {
             case REFUSED, OVERLOADED -> call.isOtherCluster() ? 3 : 4;
             case UNKNOWN_METHOD -> 3;
             case DEADLINE -> 1;
-            // A broken connection scores higher than a member that is simply down. It is more useful for diagnosis,
-            // because it may reveal that only one side uses TLS.
+            // Rank a broken connection above a member that is simply down, because a broken connection may reveal that
+            // only one side uses TLS.
             case UNREACHABLE -> DOWN.matcher(text(call)).find() ? 0 : 2;
         };
     }

@@ -54,7 +54,7 @@ public final class ChunkedSnapshotSection {
             return done ? 0 : remaining > 0 ? remaining : Integer.BYTES - lengthBytes;
         }
 
-        /** Consumes the next bytes, of which there must be at most {@link #missing}. */
+        /** Consumes the section's next {@code count} bytes. The count must not exceed {@link #missing}. */
         public void take(byte[] bytes, int offset, int count) throws IOException {
             if (remaining > 0) {
                 remaining -= count;

@@ -25,8 +25,8 @@ public interface StateMachineSnapshotter {
     }
 
     /**
-     * Signals that a pinned state cannot be written for a reason that Coracle has determined, rather than because the
-     * state machine threw an exception.
+     * Signals that Coracle itself has found that the state captured for a snapshot cannot be written. It does not
+     * indicate an exception from the state machine.
      */
     final class UnavailableException extends IOException {
         private static final long serialVersionUID = 1L;

@@ -94,8 +94,8 @@ final class GrpcCredentialsInspector {
     }
 
     /**
-     * Returns the reloadable source of credentials that Coracle has built, or null for credentials that the application
-     * has built.
+     * If Coracle built these credentials, returns the object that reloads them. Returns null if the application built
+     * them.
      */
     @Nullable
     ReloadableCredentials reloadable() {

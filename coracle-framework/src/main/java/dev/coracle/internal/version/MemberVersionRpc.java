@@ -23,8 +23,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link CallKind#VERSION} call, which asks a node for its version and can raise its {@link DataDirectoryDowngradeGuard}. Both sides
- * ignore trailing bytes.
+ * Implements the {@link CallKind#VERSION} call, which asks a node for its version. The call can also raise the minimum
+ * version in the node's {@link DataDirectoryDowngradeGuard}. Both sides ignore trailing bytes.
  */
 public final class MemberVersionRpc {
     /**
@@ -93,8 +93,8 @@ public final class MemberVersionRpc {
     }
 
     /**
-     * Returns the timeout of one call to a node. It is at most half the timeout of the request that needs the versions.
-     * That request can then still fail with an error that names the unresponsive nodes.
+     * Returns the timeout for asking one node for its version. It is at most half the request timeout, so that the
+     * request that triggered the call has time left to fail with an error that names the unresponsive nodes.
      */
     private long timeoutNanos() {
         return Math.min(GroupAddressBook.TIMEOUT.toNanos(), timing.requestNanos() / 2 + 1);

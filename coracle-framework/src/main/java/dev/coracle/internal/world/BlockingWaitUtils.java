@@ -33,7 +33,7 @@ public final class BlockingWaitUtils {
     }
 
     /**
-     * Waits for the cluster's response to a request to join it (the join ticket). If the request fails with a
+     * Waits for the join ticket, which is the cluster's response to a join request. If the request fails with a
      * {@link StartException}, rethrows that exception.
      */
     public static <T> T forTicket(

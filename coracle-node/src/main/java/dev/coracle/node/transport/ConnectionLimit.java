@@ -27,15 +27,15 @@ public final class ConnectionLimit implements AutoCloseable {
     private static final int MIN_MEMBERS = 32;
 
     /**
-     * The minimum number of unidentified or refused connections that a port must have before it evicts one of them for
-     * lack of file descriptors. This gives new connections time to identify themselves.
+     * A port that is short of file descriptors evicts a connection only if it has at least this many unidentified or
+     * refused connections. This gives new connections time to identify themselves.
      */
     private static final int MIN_CANDIDATES = 8;
 
     /**
-     * The minimum number of unidentified or refused connections that a port at {@code maxConnections} must have before
-     * it evicts one of them. With fewer, the port rejects the new connection instead, because eviction would close
-     * recent connections before they could identify themselves.
+     * A port that has reached {@code maxConnections} evicts a connection only if it has at least this many unidentified
+     * or refused connections. With fewer, it rejects the new connection instead, because eviction would close recent
+     * connections before they could identify themselves.
      */
     private static final int MIN_TO_EVICT = 3;
 
@@ -118,8 +118,8 @@ public final class ConnectionLimit implements AutoCloseable {
      */
     private void measure() {
         if (--usesUntilMeasurement < 0) {
-            // Take the descriptors that are free or used by this port, and divide by the number of ports plus one.
-            // Other ports' connections reduce the free descriptors, so under full load all ports together settle at
+            // This port's limit is (free descriptors + its own connections) / (ports + 1). Each port's connections
+            // reduce the free descriptors that the other ports see. Under full load, all ports together therefore use
             // about half of the available descriptors.
             long share = ((long) freeFiles.getAsInt() + held()) / (openPorts.get() + 1);
             limit = (int) Math.min(maxConnections, share);
@@ -143,7 +143,7 @@ public final class ConnectionLimit implements AutoCloseable {
      * A handle for one accepted connection. The server uses it to report whether the connection belongs to a client or
      * a cluster member, and when it closes.
      */
-    @SuppressWarnings("ReferenceEquality") // The state field is compared to the sets with ==.
+    @SuppressWarnings("ReferenceEquality") // Tests which set object "state" refers to, by identity.
     public final class Place {
         private final Runnable evict;
 

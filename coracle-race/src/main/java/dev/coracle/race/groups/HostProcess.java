@@ -170,8 +170,8 @@ final class HostProcess implements StorageObserver {
             leaders.add(hosts.get((int) group.leader() - 1).client(group.name(), BlockingCounter.TYPE));
         }
         Meter meter = new Meter(BlockingCounter.commandsTo(leaders));
-        // A single group is compared with a standalone member, so use the same load generator for both. That generator
-        // needs responses to arrive in order, which holds only for a single group.
+        // The result for a single group is compared with that of a standalone member, so use the standalone benchmark's
+        // load generator. It cannot be used for several groups, because it needs responses to arrive in order.
         return leaders.size() == 1
                 ? meter.measure(Load.inFlight(inFlight), millis)
                 : meter.measureIndependent(inFlight, millis);

@@ -37,7 +37,7 @@ final class SocketTransport implements Transport {
         server = new ServerSocket(port, 0, InetAddress.getLoopbackAddress());
     }
 
-    /** Connects to another node's transport as soon as that listens. */
+    /** Connects to another node in the background, as soon as its port is open. */
     void connect(RaftEndpoint node, int port) {
         BlockingQueue<RaftMessage> queue = new LinkedBlockingQueue<>();
         queues.put(node, queue);

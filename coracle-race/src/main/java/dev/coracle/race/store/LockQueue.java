@@ -91,7 +91,7 @@ final class LockQueue {
         }
     }
 
-    /** Measures the lock handovers for the given time. */
+    /** Measures, for the given time, how often the lock changes hands. */
     Turn pass(Duration time) throws InterruptedException, TrialException {
         long beginNanos = System.nanoTime();
         long processorNanos = servers.processorNanos();

@@ -10,8 +10,8 @@ import java.util.Set;
 
 /**
  * The script language that tests configuration changes. Its commands are {@code simple}, {@code enter-joint} and
- * {@code leave-joint}, with the changes as input. Each command prints the configuration and each member's progress. A
- * new member's progress shows how many commands preceded its addition.
+ * {@code leave-joint}, with the changes as input. Each command prints the configuration and each member's replication
+ * progress. The log index advances by one per command, so a member's progress shows when the member was added.
  */
 final class ConfChangeScript implements ScriptLanguage {
     /**

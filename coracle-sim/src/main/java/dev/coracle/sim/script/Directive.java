@@ -25,7 +25,7 @@ record Directive(
         arguments = List.copyOf(arguments);
     }
 
-    /** The argument at {@code position}, from 0. */
+    /** Returns the argument at the given 0-based position. */
     Argument argument(int position) {
         if (position >= arguments.size()) {
             throw new MisuseException(

@@ -69,7 +69,7 @@ final class Chain<V> extends AbstractList<V> {
         return Arrays.asList(elements).iterator();
     }
 
-    @SuppressWarnings("NullAway") // "last" is a valid V whenever the chain is not empty.
+    @SuppressWarnings("NullAway") // The field "last" holds an element whenever the chain is not empty.
     private static <V> V element(Chain<V> chain) {
         return chain.last;
     }

@@ -173,8 +173,8 @@ final class StreamReader {
                 if (fault == null) {
                     pending.set(kept++, message);
                 } else if (TransportContext.isPassedOn(message.type())) {
-                    // Drop a message forwarded for a third node, whose identity cannot be verified. Its sender will
-                    // retry if necessary.
+                    // The peer has forwarded this message on behalf of a third node. Drop it, because that node's
+                    // identity cannot be verified. That node will retry if necessary.
                     LOG.debug(
                             "dropping a {} that {} passes on: {}",
                             message.type().etcdName(),

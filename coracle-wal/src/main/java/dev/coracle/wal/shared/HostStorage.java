@@ -49,7 +49,7 @@ public final class HostStorage implements AutoCloseable {
     private @Nullable SharedLogStore log;
     private boolean closed;
 
-    /** Creates a storage whose housekeeping writes one file at a time. */
+    /** Creates a storage whose background work writes files sequentially, not in parallel. */
     public HostStorage(Disk disk, Path directory, SharedLogOptions options) {
         this(disk, directory, options, Runnable::run);
     }

@@ -90,8 +90,8 @@ final class SharedHousekeeping implements Agent {
     }
 
     /**
-     * Starts compacting the journal up to {@code index}. The journal must be durable up to that index, and the groups'
-     * in-memory logs must contain exactly the records up to it.
+     * Starts compacting the shared journal up to {@code index}. The journal must be durable up to that index. Each
+     * group's in-memory log must reflect all journal records up to that index, and no later ones.
      */
     void begin(long index) {
         round = index;
@@ -99,15 +99,18 @@ final class SharedHousekeeping implements Agent {
         wakeUp.run();
     }
 
-    /** Tells this worker that the journal snapshot which it wrote is now durably recorded in the journal. */
+    /**
+     * Tells this worker that the journal now has a durable record of the snapshot that this worker wrote during
+     * compaction.
+     */
     void recorded() {
         phase = Phase.RECORDED;
         wakeUp.run();
     }
 
     /**
-     * Schedules the deletion of the entry files that a group no longer needs. If the group's deletion is already
-     * durable, all of its files are deleted.
+     * Schedules the deletion of the log entry files that a group no longer needs. If the group itself has been durably
+     * deleted, all of its files are deleted.
      */
     void tidy(GroupLog group) {
         untidy.put(group.key(), group);
@@ -160,9 +163,9 @@ final class SharedHousekeeping implements Agent {
     }
 
     private int turn(long nowNanos) {
-        // Read the phase first, and only then delete the files of the groups in "untidy". If the phase shows a running
-        // compaction, every group dropped before that compaction began is already in "untidy". Its files are therefore
-        // deleted before the compaction continues.
+        // Read the phase before processing "untidy", the groups that have files to delete. If the phase shows a running
+        // compaction, "untidy" then includes every group that was dropped before that compaction began. The files of
+        // those groups are thus deleted before the compaction continues.
         Phase now = phase;
         int work = journalWork.doWork(nowNanos);
         for (Map.Entry<Long, GroupLog> next = untidy.pollFirstEntry(); next != null; next = untidy.pollFirstEntry()) {

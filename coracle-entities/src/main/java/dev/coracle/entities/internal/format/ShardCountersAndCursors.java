@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param parked the number of timers and messages that are set aside because they failed or are paused
  * @param counts the row counts that the shard's status reports
  * @param suspicions the paused command classes, each listed at most once
- * @param fence null unless the shard is frozen or has had an import, which needs level 9
+ * @param fence whether the shard is frozen, and the state of its last import. Null if the shard is not frozen and has
+ *     had no import, which is always the case below format level 9
  */
 public record ShardCountersAndCursors(
         long lastId,
@@ -48,8 +49,8 @@ public record ShardCountersAndCursors(
 
     /**
      * The maximum number of an entity's blocked messages whose sizes are added to {@code takenBytes}. Messages are
-     * blocked while they wait behind a failed message, and only the oldest ones are counted. Do not change this rule:
-     * release 9e2ff4b3 counts in the same way, and a leader that runs that release would compute a wrong inbox size.
+     * blocked while they wait behind a failed message, and only the oldest ones are counted. Release 9e2ff4b3 counts in
+     * the same way. If this rule changed, a leader that runs that release would compute a wrong inbox size.
      */
     public static final int LINE_PREFIX = 1000;
 
@@ -79,8 +80,8 @@ public record ShardCountersAndCursors(
     }
 
     /**
-     * A marker that helps to find a timer or message that crashes the leader. The leader replicates the marker before
-     * it runs the timer or message, which it then runs first in its next batch. If a later leader still finds the
+     * A marker that helps to find a timer or message that crashes the leader. The leader first replicates the marker,
+     * and then runs the marked timer or message at the start of its next batch. If a later leader still finds the
      * marker, that timer or message may have crashed the earlier leader.
      *
      * @param ifUnfinished the record that a leader running release 9e2ff4b3 stores if it finds this marker
@@ -112,7 +113,8 @@ public record ShardCountersAndCursors(
     }
 
     /**
-     * The numbers of one type's tasks that are not parked. Only batches of level 9 have such counts.
+     * The task counts for one task type, excluding tasks that are set aside (parked). These counts are stored only from
+     * format level 9 on.
      *
      * @param retrying the number of queued tasks that have failed at least once
      */

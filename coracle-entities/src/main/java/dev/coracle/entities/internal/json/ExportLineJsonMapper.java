@@ -29,11 +29,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between {@link ExportLine}s and JSON objects. An object has the field {@code kind}, and the components that
- * are not null.
+ * Converts between {@link ExportLine}s and JSON objects. Each object has a {@code kind} field, and one field for each
+ * non-null component of the line.
  *
- * <p>A value's schema is the file's schema for the value's role, unless a sibling field whose name ends in {@code Schema}
- * has another one. A value whose schema is unknown is written in Base64, under a name that ends in {@code Bytes}.
+ * <p>An application value, such as a state or a table row, normally has the schema that the export file declares for
+ * that kind of value. A sibling field whose name ends in {@code Schema} overrides that schema. A value whose schema is
+ * unknown is written in Base64, in a field whose name ends in {@code Bytes}.
  */
 public final class ExportLineJsonMapper {
     private static final ValueSchema LINES =
@@ -49,7 +50,10 @@ public final class ExportLineJsonMapper {
     private final Map<Long, ValueSchema> byId = new HashMap<>();
     private ValueJsonConverter values = new ValueJsonConverter(true);
 
-    /** Creates a converter for the leaders' schemas, which also apply to a file that has no header. */
+    /**
+     * Creates a converter, given the schemas that the shards' leaders use. A file without a header is read with these
+     * schemas.
+     */
     public ExportLineJsonMapper(Map<String, byte[]> schemas) {
         schemas.forEach((role, bytes) -> ofLeader.put(role, schemaOf(bytes)));
         ofLeader.values().forEach(schema -> byId.put(schema.id, schema));
@@ -61,7 +65,7 @@ public final class ExportLineJsonMapper {
         return JSON.createGenerator(out);
     }
 
-    /** Returns the JSON of each encoded line. */
+    /** Converts binary export lines to JSON strings. */
     public List<String> toStrings(List<ShardRowPage.Item> lines) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator out = newGenerator(text)) {
@@ -118,7 +122,10 @@ public final class ExportLineJsonMapper {
         }
     }
 
-    /** Returns the role of the value in a line's field. {@code className} is the value's class if it is a command. */
+    /**
+     * Returns the name under which a field's schema is recorded, such as "row of TABLE". {@code className} is the
+     * value's class if the value is a command.
+     */
     private static String roleOf(String field, Function<String, @Nullable Object> siblings, Object className) {
         return switch (field) {
             case "state" -> SchemaHistory.STATE;
@@ -135,7 +142,8 @@ public final class ExportLineJsonMapper {
     }
 
     /**
-     * Converts an object that {@link JsonInput} has read. After a header, values have the header's schemas.
+     * Converts a JSON object from {@link JsonInput} to an export line. If the object is the file's header, its schemas
+     * are used for all later lines.
      *
      * @throws IllegalArgumentException with a message that begins with the name of the invalid field
      */
@@ -174,7 +182,10 @@ public final class ExportLineJsonMapper {
         return line instanceof ExportLine.IdempotencyKey outcome ? withCommandSchema(outcome) : line;
     }
 
-    /** Creates a line from its components, and reports a failed check in the words of the line's constructor. */
+    /**
+     * Creates a line from its components. If the line's constructor rejects them, throws an exception with the
+     * constructor's own message.
+     */
     private static ExportLine construct(Object generic) {
         try {
             return ExportLine.CODEC.decode(LINES.values.encode(generic));
@@ -187,7 +198,7 @@ public final class ExportLineJsonMapper {
         }
     }
 
-    @SuppressWarnings("NullAway") // NullAway misses that the codec accepts null.
+    @SuppressWarnings("NullAway") // NullAway cannot tell that the codec accepts null.
     private byte @Nullable [] readValue(String field, Map<String, @Nullable Object> object) {
         if (object.get(field + "Bytes") != null) {
             if (!field.equals("result") || object.get("commandClass") != null) {
@@ -234,7 +245,10 @@ public final class ExportLineJsonMapper {
         return leaders != null && leaders.id == schema.id;
     }
 
-    /** Adds the schema of the fingerprinted command if the leaders' version has another schema than the file. */
+    /**
+     * Attaches the command's schema from the file to an idempotency key's line, if the shards' leaders use a different
+     * schema for that command.
+     */
     private ExportLine withCommandSchema(ExportLine.IdempotencyKey item) {
         if (item.commandClass() == null
                 && ofFile.entrySet().stream()

@@ -17,10 +17,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes states or results so that one caller cannot misread them.
+ * Encodes entity states or command results in a form that a given caller can decode correctly.
  *
- * <p>A value whose schema differs from the caller's gets an inline tag, and the caller converts the value. A caller of a
- * release before level 9 decodes by position, so the leader converts the value to the schema of untagged values.
+ * <p>If a value's schema differs from the caller's, the schema is sent along, and the caller converts the value. A
+ * caller whose release predates format level 9 cannot convert values. For such a caller, the leader converts the value
+ * to the schema that is recorded for values without a schema tag.
  *
  * @param current the leader's schema for the values, or null if the leader does not have the request's class
  */
@@ -33,7 +34,10 @@ record ResponseEncoder(
         return new ResponseEncoder(schemas, caller, SchemaHistory.STATE, schemas.own.state.schema);
     }
 
-    /** Returns the response that contains the result of a request that has run, or that was recognized as a retry. */
+    /**
+     * Wraps a request's result in a response. The result is either new, or was stored by an earlier attempt of the same
+     * request.
+     */
     static ShardResponse answerWithResult(
             ShardSchemas schemas, ShardRequest.Versioned caller, byte[] request, byte[] result) {
         SchemaTaggedValue tagged = new SchemaTaggedValue(result);
@@ -48,12 +52,14 @@ record ResponseEncoder(
                 .answer(result);
     }
 
-    /** Returns the response that contains one stored value. */
+    /** Encodes a stored value for the caller, and wraps it in a response. */
     ShardResponse answer(byte[] stored) {
         return wrap(() -> encode(stored));
     }
 
-    /** Returns the response that contains the given bytes, which consist of {@linkplain #encode encoded} values. */
+    /**
+     * Wraps bytes in a response. The values in the bytes must have been {@linkplain #encode encoded} for the caller.
+     */
     ShardResponse wrap(Supplier<byte[]> bytes) {
         try {
             ValueSchema untagged = caller.schema() == 0 ? untagged() : null;

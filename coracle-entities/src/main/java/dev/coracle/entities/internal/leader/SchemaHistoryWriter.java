@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records the application's schemas in a shard before a leader runs any command. A leader that must not record its
- * schemas transfers the leadership instead. Used only on the applier thread.
+ * Records the application's schemas in a shard before a leader runs any command. If the leader must not record them,
+ * for example because they conflict with the shard's, it transfers leadership instead. Used only on the applier thread.
  */
 final class SchemaHistoryWriter {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
@@ -29,10 +29,16 @@ final class SchemaHistoryWriter {
     /** The minimum interval between two attempts to transfer the leadership. */
     private static final long TRANSFER_MILLIS = 2000;
 
-    /** How long a leader without a {@code shape} file tries to reach a replica that may have one. */
+    /**
+     * How long a leader looks for a replica that has an earlier release's schema file ({@code shape}), if it lacks the
+     * file itself.
+     */
     private static final long SEARCH_MILLIS = 10_000;
 
-    /** The shorter search in a shard without values, so that a new cluster with a host down serves its first calls. */
+    /**
+     * Replaces {@code SEARCH_MILLIS} if the shard is empty. It is shorter, so that a new cluster serves its first calls
+     * even if a host is down.
+     */
     private static final long EMPTY_SEARCH_MILLIS = 3000;
 
     private final ShardSchemas schemas;
@@ -48,7 +54,10 @@ final class SchemaHistoryWriter {
         this.group = group;
     }
 
-    /** Returns true if the shard has recorded the running version as its current one, so that commands may run. */
+    /**
+     * Returns whether the shard's schema history names the running application version as current. Commands may run
+     * only if it does.
+     */
     boolean isRecorded(Turn<?, ?> turn) {
         RecordedSchemas recorded = schemas.recorded();
         return recorded.history.current() == schemas.own.id
@@ -56,7 +65,8 @@ final class SchemaHistoryWriter {
     }
 
     /**
-     * Adds the running version's schemas to the batch, or starts to transfer the leadership.
+     * Adds the running application version's schemas to the batch. If this replica must not record them, starts a
+     * leadership transfer instead.
      *
      * @param hasValues whether the shard has ever stored a value
      */
@@ -67,7 +77,8 @@ final class SchemaHistoryWriter {
             transfersInTerm = 0;
         }
         RecordedSchemas recorded = schemas.recorded();
-        // Below the level, a leader of an earlier release may still write the first values of an empty shard.
+        // Below format level 9, even an empty shard needs the earlier release's schemas, because that release may still
+        // lead it and write values.
         if (recorded.isEmpty() && (hasValues || turn.requiredLevel() < SchemaTaggedValue.LEVEL)) {
             recorded = schemas.guard.legacySchemas();
             if (recorded.isEmpty() && searchesShapeFile(batch, hasValues, turn)) {
@@ -91,8 +102,9 @@ final class SchemaHistoryWriter {
     }
 
     /**
-     * Passes the leadership on to a replica that may have the {@code shape} file, which this host lacks. Returns false if
-     * no such replica is left. A row lists the members that lack the file.
+     * Transfers leadership to a replica that may have an earlier release's schema file ({@code shape}), which this host
+     * lacks. The members without the file are recorded in the shard. Returns false if no candidate is left or time has
+     * run out.
      */
     private boolean searchesShapeFile(UncommittedBatchState batch, boolean hasValues, Turn<?, ?> turn) {
         List<Long> lacking = new ArrayList<>(
@@ -122,7 +134,10 @@ final class SchemaHistoryWriter {
         turn.wakeAt(Instant.ofEpochMilli(nowMillis + TRANSFER_MILLIS / 4));
     }
 
-    /** Writes the missing schemas, and then the history. If the schemas fill the batch, the next batch continues. */
+    /**
+     * Adds the missing schemas to the batch, and then the schema history. If the batch fills up first, the next batch
+     * writes the rest.
+     */
     private static void write(RecordedSchemas next, UncommittedBatchState batch) {
         for (SchemaHistory.Entry entry : next.history.entries()) {
             byte[] row = RowKeys.schema(entry.schemaId());
@@ -134,7 +149,8 @@ final class SchemaHistoryWriter {
             }
         }
         batch.rows.put(RowKeys.schemaHistory(), SchemaHistory.CODEC.encode(next.history));
-        // Another version may have written values behind the cursor of an unfinished migration.
+        // Discard any migration's progress, because another version may have written to rows that were already
+        // migrated.
         batch.rows.delete(RowKeys.migration());
         batch.rows.delete(RowKeys.membersWithoutShape());
     }

@@ -91,7 +91,8 @@ public final class ShardBatchBuilder {
         boolean isClosed = batch.fence.isClosed();
         BooleanSupplier outcomes = tasks.begin(
                 batch, head.progress().tasks(), isClosed ? Set.of(EntityAdmin.ALL_CLASSES) : paused.names, turn);
-        // A closed shard keeps the outcomes of running attempts in memory, so that its tasks stay unchanged.
+        // While the shard is frozen or importing, its stored tasks must not change. The outcomes of running tasks
+        // therefore stay in memory.
         List<BooleanSupplier> sources = new ArrayList<>(
                 isClosed
                         ? List.of(calls::step, () -> ShardTransferHandler.queueReceivedMessage(batch))
@@ -112,8 +113,8 @@ public final class ShardBatchBuilder {
             }
         } else {
             positions = new JobQueueScanCursors();
-            // A crash marker names the timer or message that a leader is about to run. This leader will not run it
-            // after all, so remove any marker from this term. Otherwise the next leader would suspect that timer or
+            // This leader cannot run timers or messages now, so remove any marker by which it announced in this term
+            // that it would run one. The next leader would otherwise find the marker, and suspect the marked timer or
             // message of having caused a crash.
             batch.mark = batch.mark != null && batch.mark.term() == turn.term() ? null : batch.mark;
         }
@@ -144,8 +145,8 @@ public final class ShardBatchBuilder {
      * Adds the queues of timers and messages to {@code sources}, from which the batch is filled. Returns false, and
      * adds nothing, if all timers and messages must wait.
      *
-     * <p>They must wait, for example, while one of them is suspected of causing a crash. This method may then mark the
-     * suspect in the batch, so that the suspect runs alone in the next batch.
+     * <p>They must wait, for example, while one of them is suspected of causing a crash. This method may then record in
+     * the batch that the suspect will run alone in the next batch.
      */
     private boolean addJobs(TimerAndMessageRunner jobs, List<BooleanSupplier> sources) {
         CrashSuspectTracker term = jobs.suspects();

@@ -74,7 +74,7 @@ public final class EntityHandlerRunner<S> {
      * Runs a command, and records its changes in the given buffer. The caller may commit the buffer only if the
      * response reports no problem. The result in the response is tagged with the ID of its schema.
      */
-    @SuppressWarnings("unchecked") // The schema ensures that commands use state type S.
+    @SuppressWarnings("unchecked") // The entity type's commands all have the state type S.
     public ShardResponse run(Order order, CommandChangeBuffer draft) {
         return guarded(draft.scope, order.key, () -> {
             Object request = decode(order.command, order.key, draft.scope);
@@ -86,7 +86,7 @@ public final class EntityHandlerRunner<S> {
         });
     }
 
-    @SuppressWarnings("unchecked") // The schema ensures that queries use state type S.
+    @SuppressWarnings("unchecked") // The entity type's queries all have the state type S.
     public ShardResponse run(ShardRequest.Ask ask, RowSource applied) {
         HandlerExecutionScope scope = new HandlerExecutionScope(applied);
         ShardResponse answer = guarded(scope, ask.key(), () -> {
@@ -113,7 +113,8 @@ public final class EntityHandlerRunner<S> {
     }
 
     private Object decode(byte[] request, String key, HandlerExecutionScope scope) {
-        // The shard need not warn, because the caller gets the error, and a timer or message is parked.
+        // A decoding error needs no warning in the shard's status. A caller receives the error, and a failed timer or
+        // message is set aside (parked).
         return scope.decode(() -> schemas.decodeRequest(request), "request", key, description -> {});
     }
 

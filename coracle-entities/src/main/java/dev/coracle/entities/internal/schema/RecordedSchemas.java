@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link SchemaHistory} together with its schemas, as one version of the application sees it. Immutable. */
+/**
+ * A shard's {@link SchemaHistory} and the schemas that it lists, combined with the types of the running application
+ * version. Immutable.
+ */
 public final class RecordedSchemas {
     public final SchemaVersion own;
     public final SchemaHistory history;
@@ -24,7 +27,7 @@ public final class RecordedSchemas {
 
     private final Map<String, ValueSchema> untagged = new HashMap<>();
 
-    /** Maps the name of each of this version's tables to the name in the keys of its rows. */
+    /** Maps each table's current name to its stored name, which is the name used in its row keys. */
     private final Map<String, String> storedNames = new TreeMap<>();
 
     public RecordedSchemas(SchemaVersion own, SchemaHistory history, Map<Long, ValueSchema> schemas) {
@@ -42,8 +45,9 @@ public final class RecordedSchemas {
     }
 
     /**
-     * Finds the rows of each table. A renamed table keeps the name in its row keys. If a later table has that name as its
-     * own, the later table gets a suffix. Tables are assigned in the order in which their claims count.
+     * Assigns each table its stored name, which is the name used in its row keys. A renamed table keeps its old stored
+     * name. A new table whose name is already in use as a stored name gets a suffix. If two tables compete for a stored
+     * name, the first assignment below wins.
      */
     private void assignStoredNames() {
         Map<String, String> known = history.tables();
@@ -74,17 +78,23 @@ public final class RecordedSchemas {
         return Objects.requireNonNull(schemas.get(entry.schemaId()), entry.role());
     }
 
-    /** Returns the schema of a role's untagged values, or null if none is recorded. */
+    /**
+     * Returns the schema for values of the given kind ({@code role}) that have no schema tag, or null if none is
+     * recorded.
+     */
     public @Nullable ValueSchema untagged(String role) {
         return untagged.get(role);
     }
 
-    /** Returns the name in the row keys of one of this version's tables. */
+    /** Returns a table's stored name, which is the name used in its row keys and survives renames. */
     public String storedName(String table) {
         return Objects.requireNonNull(storedNames.get(table), table);
     }
 
-    /** Returns the name of this version's table whose row keys have the given name, or null if there is none. */
+    /**
+     * Returns the current name of the table that uses the name {@code stored} in its row keys, or null if there is no
+     * such table.
+     */
     public @Nullable String tableStoredAs(String stored) {
         return storedNames.entrySet().stream()
                 .filter(entry -> entry.getValue().equals(stored))
@@ -93,7 +103,7 @@ public final class RecordedSchemas {
                 .orElse(null);
     }
 
-    /** Returns true if this version drops the table whose row keys have the given name. */
+    /** Returns whether the application has dropped the table that used the name {@code stored} in its row keys. */
     public boolean dropsTable(String stored) {
         return tableStoredAs(stored) == null
                 && own.formerTables.entrySet().stream()
@@ -101,26 +111,34 @@ public final class RecordedSchemas {
                                 && stored.equals(history.tables().get(former.getKey())));
     }
 
-    /** Returns the name in the row keys of the table that a role belongs to, or null for other roles. */
+    /**
+     * Extracts the table's stored name from a role such as "row of TABLE" or "key of TABLE". Returns null for other
+     * roles.
+     */
     static @Nullable String tableOf(String role) {
         return role.startsWith(SchemaHistory.ROW) || role.startsWith(SchemaHistory.KEY)
                 ? role.substring(SchemaHistory.ROW.length())
                 : null;
     }
 
-    /** Returns the name of the task type that a role belongs to, or null for other roles. */
+    /** Extracts the task type from a role of the form "task TYPE". Returns null for other roles. */
     static @Nullable String taskOf(String role) {
         return role.startsWith(SchemaHistory.TASK) ? role.substring(SchemaHistory.TASK.length()) : null;
     }
 
-    /** Returns the name of the request class that a role belongs to, or null for other roles. */
+    /**
+     * Extracts the class name from a role such as "request CLASS" or "result of CLASS". Returns null for other roles.
+     */
     public static @Nullable String classOf(String role) {
         return role.startsWith(SchemaHistory.REQUEST) || role.startsWith(SchemaHistory.RESULT)
                 ? role.substring(role.lastIndexOf(' ') + 1)
                 : null;
     }
 
-    /** Returns this version's codec for a role, or null if this version does not have the role. */
+    /**
+     * Returns the application's codec for a kind of value, such as "state" or "row of TABLE", or null if it has no such
+     * values.
+     */
     public @Nullable VersionedCodec codecOf(String role) {
         String stored = tableOf(role);
         if (stored != null) {
@@ -139,7 +157,10 @@ public final class RecordedSchemas {
         return role.equals(SchemaHistory.STATE) ? own.state : own.requests;
     }
 
-    /** Returns how this version reads the values of an entry, or null if this version does not have the role. */
+    /**
+     * Returns the converter from a history entry's schema to the application's current schema, or null if the
+     * application has no such values.
+     */
     @Nullable
     SchemaToSchemaValueConverter conversionOf(Entry entry) {
         VersionedCodec codec = codecOf(entry.role());
@@ -149,13 +170,19 @@ public final class RecordedSchemas {
                         schemaOf(entry), entry.role().startsWith(SchemaHistory.RESULT) ? Mode.LENIENT : Mode.STRICT);
     }
 
-    /** Returns true if this version can read and write the untagged values of an entry without a conversion. */
+    /**
+     * Returns whether the application's codec for {@code role} can read and write values of the given schema without
+     * converting them.
+     */
     boolean isPositional(String role, ValueSchema schema) {
         VersionedCodec codec = codecOf(role);
         return codec == null || codec.conversionFrom(schema, Mode.STRICT).isPositional();
     }
 
-    /** Returns true if untagged commands and their results have the same bytes in this version's schemas. */
+    /**
+     * Returns whether commands and results that have no schema tag can be used with the application's current schemas
+     * without conversion.
+     */
     public boolean hasCurrentUntaggedCommands() {
         return untagged.entrySet().stream().allMatch(role -> {
             String name = classOf(role.getKey());
@@ -167,16 +194,18 @@ public final class RecordedSchemas {
     }
 
     /**
-     * Returns the history in which this version is the current one.
+     * Returns a copy in which the running application version is recorded as the current one.
      *
-     * @param isTagged whether this version writes tagged values. If not, it extends the schemas of untagged values
+     * @param isTagged whether new values are tagged with their schema's ID. If not, the schemas recorded for untagged
+     *     values are extended
      */
     public RecordedSchemas withOwnVersion(boolean isTagged) {
         List<Entry> entries = new ArrayList<>(history.entries());
         Map<Long, ValueSchema> all = new HashMap<>(schemas);
         for (SchemaVersion.Role role : own.roles(this::storedName)) {
             ValueSchema before = untagged(role.name());
-            // Clients of earlier releases send untagged values at any level, so those schemas are extended if possible.
+            // Extend the schema for values without a schema tag if possible, because clients of earlier releases send
+            // such values at any format level.
             if (before == null ? !hasUntaggedFormerName(role.name()) : !isTagged || isPositional(role.name(), before)) {
                 ValueSchema plain = ValueSchema.decode(role.schema().shape);
                 ValueSchema after = before == null ? plain : ValueSchema.of(before.type.extendedBy(plain.type));
@@ -205,7 +234,10 @@ public final class RecordedSchemas {
         return next.withEntries(entries.stream().map(next::withNeeds).toList());
     }
 
-    /** Returns true if the role belongs to a renamed class, whose untagged values have the schema of the former name. */
+    /**
+     * Returns whether {@code role} refers to a renamed request class for which a schema of untagged values is recorded
+     * under its former name.
+     */
     private boolean hasUntaggedFormerName(String role) {
         String name = classOf(role);
         return name != null
@@ -216,7 +248,10 @@ public final class RecordedSchemas {
                                 && own.currentName(former).equals(name));
     }
 
-    /** Returns the names of the types, fields and tables whose declarations this version uses for an entry's values. */
+    /**
+     * Returns the types, fields and tables whose declared changes (such as renames) are needed to read values of a
+     * history entry's schema.
+     */
     Set<String> declarationsFor(Entry entry) {
         SchemaToSchemaValueConverter conversion = conversionOf(entry);
         Set<String> used = new TreeSet<>(conversion == null ? Set.of() : conversion.declarations);
@@ -235,7 +270,10 @@ public final class RecordedSchemas {
         return used;
     }
 
-    /** Notes in a live entry how this version reads the entry's values, so that the next version is held to that. */
+    /**
+     * Returns a history entry that also lists the declared changes needed to read its values, so that the next
+     * application version can be checked for them.
+     */
     private Entry withNeeds(Entry entry) {
         SchemaToSchemaValueConverter conversion = entry.isLive() ? conversionOf(entry) : null;
         return new Entry(

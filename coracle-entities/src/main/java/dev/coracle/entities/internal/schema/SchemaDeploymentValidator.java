@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the running version of an entity type may start on a host, and whether that version may lead one
- * shard. Thread-safe.
+ * Checks an entity type's current schemas against the recorded ones, to decide whether a host may start and whether a
+ * replica may lead its shard. Thread-safe.
  */
 public final class SchemaDeploymentValidator {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
@@ -21,7 +21,7 @@ public final class SchemaDeploymentValidator {
     /** The host's data directory, or null in unit tests. */
     private @Nullable DataDirectorySchemaHistory directory;
 
-    // The arguments and the result of the last check, which status requests repeat.
+    // These fields cache the last leadership check, because every status request repeats that check.
     private @Nullable RecordedSchemas checked;
     private boolean checkedWithTags;
     private String problem = "";
@@ -34,9 +34,10 @@ public final class SchemaDeploymentValidator {
         directory = new DataDirectorySchemaHistory(own, store);
     }
 
-    /** Returns why the host must not start, or the empty string if the host may start. */
+    /** Returns the schema change that keeps the host from starting, or the empty string if there is none. */
     public synchronized String startProblem(int level) {
-        // Below the level, even a host without replicas is checked, because an earlier release would misread its calls.
+        // Below format level 9, check even a host without replicas, because a host of an earlier release could misread
+        // the calls that it sends.
         if (directory == null || (directory.hasNoReplicas() && level >= SchemaTaggedValue.LEVEL)) {
             return "";
         }
@@ -50,7 +51,10 @@ public final class SchemaDeploymentValidator {
         return describe(last, usesTags(last, level), directory.hasRunOwnVersion());
     }
 
-    /** Returns why the replica must not lead a shard with the given schemas, or the empty string if it may lead. */
+    /**
+     * Returns why this replica must not lead its shard, given the shard's recorded schemas. Returns the empty string if
+     * it may lead.
+     */
     public synchronized String leadershipProblem(RecordedSchemas shard, int level) {
         boolean usesTags = usesTags(shard, level);
         if (shard.isEmpty() || (shard.equals(checked) && usesTags == checkedWithTags)) {
@@ -74,12 +78,17 @@ public final class SchemaDeploymentValidator {
         return problem;
     }
 
-    /** Returns the schemas of the values that an earlier release wrote. The result is empty if they are unknown. */
+    /**
+     * Returns the schemas from the schema file of an earlier Coracle release. The result is empty if they are unknown.
+     */
     public synchronized RecordedSchemas legacySchemas() {
         return directory == null ? RecordedSchemas.empty(own) : directory.legacySchemas();
     }
 
-    /** Returns the schemas that a shard has once the running version, which passed the check, has recorded itself. */
+    /**
+     * Returns a shard's recorded schemas with those of the running application version added. That version must have
+     * passed {@code leadershipProblem}.
+     */
     public synchronized RecordedSchemas withOwnVersion(RecordedSchemas shard, int level) {
         return (isAccepted() ? new SchemaChangeCheck(shard).withoutUnreadableSchemas() : shard)
                 .withOwnVersion(usesTags(shard, level));

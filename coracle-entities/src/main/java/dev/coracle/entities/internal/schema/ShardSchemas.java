@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes the application's values for one replica of a shard, with the schemas that the shard records. */
+/**
+ * Encodes and decodes the application's values for one replica of a shard. Stored values are decoded according to the
+ * shard's schema history.
+ */
 public final class ShardSchemas {
     public final EntitySchema<?> type;
     public final SchemaVersion own;
@@ -32,7 +35,10 @@ public final class ShardSchemas {
         recorded = RecordedSchemas.empty(own);
     }
 
-    /** Reads the recorded schemas. Called after the rows were opened or replaced, and after the history has changed. */
+    /**
+     * Loads the shard's schema history. Called when the shard's database has been opened or replaced, and when the
+     * history has changed.
+     */
     public void load(RowSource rows) {
         SchemaHistory history =
                 Objects.requireNonNullElse(rows.get(RowKeys.schemaHistory(), SchemaHistory.CODEC), SchemaHistory.NONE);
@@ -42,11 +48,13 @@ public final class ShardSchemas {
             schemas.put(id, ValueSchema.withId(id, () -> Objects.requireNonNull(rows.get(RowKeys.schema(id)))));
         }
         recorded = new RecordedSchemas(own, history, schemas);
-        // After a migration, newer values may lack the declarations that keep this version from mistaking their fields.
+        // If a migration has rewritten this application version's values, do not guess field renames. Newer schemas may
+        // no longer declare their changes.
         mode = history.retiredVersions().contains(own.id) ? Mode.DECLARED_ONLY : Mode.STRICT;
         warnings = List.of();
         if (history.current() == own.id) {
-            // Let the data directory record this version now, because nobody may ask for a follower's status.
+            // This check also records the application version in the data directory. Run it now, because a follower may
+            // never get a status request.
             guard.leadershipProblem(recorded, 0);
         }
     }
@@ -105,14 +113,14 @@ public final class ShardSchemas {
         return decode(rowsOf(table), SchemaHistory.ROW + recorded.storedName(table), stored);
     }
 
-    /** Decodes a row's key that has a tag. */
+    /** Decodes a row key that has a schema tag. */
     public Object decodeRowKey(String table, byte[] tagged) {
         return decode(Objects.requireNonNull(own.tables.get(table), table).keys(), "", tagged);
     }
 
     /**
-     * Converts a tagged result to the current schema. If this version does not have the command's class, the result keeps
-     * its schema, in an inline tag.
+     * Converts a command's stored result to the application's current schema. If the application no longer has the
+     * command's class, returns the result with its original schema embedded.
      */
     public byte[] toCurrentResult(String commandClass, byte[] result) {
         SchemaTaggedValue tagged = new SchemaTaggedValue(result);
@@ -143,8 +151,8 @@ public final class ShardSchemas {
     }
 
     /**
-     * Returns the name that a request's class had while values were written without tags. If the class was renamed, either
-     * the caller or this version may know the former name.
+     * Returns the name that a request's class had before values carried schema tags. If the class has been renamed
+     * since, the former name is looked up in both this application version's schema and the caller's.
      */
     public String untaggedNameOf(byte[] request) {
         String name = EntityRequestTypeRegistry.classOf(request);
@@ -181,7 +189,8 @@ public final class ShardSchemas {
     /**
      * Returns the schema with which a value was written.
      *
-     * @param current the running version's schema for the role, which applies if the shard has recorded no other
+     * @param current the application's current schema for this kind of value. It is assumed if the value has no schema
+     *     tag and the shard records no schema for it
      */
     public ValueSchema writerOf(SchemaTaggedValue value, String role, ValueSchema current) {
         long id = value.schemaId();
@@ -198,7 +207,10 @@ public final class ShardSchemas {
         return schema == null ? current : schema;
     }
 
-    /** Returns the recorded schema with the given ID, or the role's schema for untagged values if the ID is 0. */
+    /**
+     * Returns the recorded schema with the given ID, or null. The ID 0 selects the schema for values of the kind
+     * {@code role} that have no schema tag.
+     */
     public @Nullable ValueSchema find(long id, String role) {
         return id == 0 ? recorded.untagged(role) : recorded.schemas.get(id);
     }

@@ -132,8 +132,8 @@ public final class DueTimeIndex {
     }
 
     /**
-     * Returns the position to store as the start of future searches. No remaining index entry lies before it, not even
-     * an entry that was skipped.
+     * Returns the position at which future searches may start. Unlike {@code position()}, it never lies beyond an entry
+     * that was skipped and is still in the index.
      */
     ShardCountersAndCursors.Cursor cursor() {
         return position().min(firstSkipped);

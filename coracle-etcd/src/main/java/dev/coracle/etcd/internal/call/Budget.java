@@ -8,9 +8,9 @@ import java.util.Set;
 /**
  * Limits the total memory of the requests of one kind of call (unary or streaming). Thread-safe.
  *
- * <p>The limit is enforced by evicting calls, which means refusing them and freeing their requests. If one connection
- * uses more than half of the budget, its call that asks for more is evicted. If the whole budget is used up, the
- * largest calls are evicted, so that one client cannot lock out the others.
+ * <p>The limit is enforced by evicting calls, which means refusing them and freeing their requests. A call is evicted
+ * if its request takes its connection above half of the budget. If the whole budget is used up, the largest calls are
+ * evicted, so that one client cannot lock out the others.
  */
 final class Budget {
     /**
@@ -126,8 +126,8 @@ final class Budget {
         }
 
         private void makeRoom() {
-            // Evicted calls free their memory with a delay. Count that memory too, because many connections could
-            // otherwise fill the heap in the meantime.
+            // Also count the memory that evicted calls have not freed yet. Otherwise many connections together could
+            // fill the heap before that memory is freed.
             boolean flooded = usedBytes + evictedBytes > maxBytes + maxBytes / 2;
             if (share.bytes > maxBytes / 2 || (flooded && share.bytes + share.evictedBytes > MODEST_BYTES)) {
                 evict();

@@ -13,7 +13,7 @@ public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]
 
     private BytesMarshaller() {}
 
-    /** Describes a method by its full name, such as {@code etcdserverpb.KV/Put}. */
+    /** Returns the descriptor of the gRPC method with the given full name, such as {@code etcdserverpb.KV/Put}. */
     public static MethodDescriptor<byte[], byte[]> method(String name, MethodDescriptor.MethodType type) {
         return MethodDescriptor.newBuilder(INSTANCE, INSTANCE)
                 .setFullMethodName(name)

@@ -36,8 +36,8 @@ final class StreamListener extends CallListener {
 
     @Override
     public void onHalfClose() {
-        // Ignore the client's half-close if the server has dropped one of this call's requests to free memory.
-        // Otherwise the call could end normally, as if all its requests had been processed.
+        // If the server has dropped one of this call's requests to free memory, ignore the client's half-close.
+        // Handling the half-close could end the call normally, as if all its requests had been processed.
         if (!call.intake().isEvicted()) {
             call.guard(handler::onHalfClose);
         }

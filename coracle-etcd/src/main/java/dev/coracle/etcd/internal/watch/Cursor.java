@@ -48,8 +48,8 @@ public final class Cursor {
     private @Nullable Runnable wait;
 
     /**
-     * The revision up to which the key range had no events during the last wait, so that the cursor can skip ahead. The
-     * value is -1 while the wait is in progress. Written by the thread that applies log entries.
+     * The last wait found no events in the key range up to this revision, so the cursor can skip ahead to it. The value
+     * is -1 while a wait is in progress. Written by the thread that applies log entries.
      */
     private volatile long quietRevision = -1;
 
@@ -89,8 +89,8 @@ public final class Cursor {
     }
 
     /**
-     * Reads the next page up to the given state, without advancing the cursor. Returns null if the history no longer
-     * has the next revision.
+     * Reads the next page of events without advancing the cursor. Reads no further than the revision of {@code newest}.
+     * Returns null if the cursor's next revision has been compacted.
      */
     public @Nullable Page read(StoreState newest) {
         next = position();

@@ -88,9 +88,8 @@ public final class WatchStream implements StreamHandler {
     @Override
     public void onTick() {
         if (fragmenting) {
-            // A fragmented response is only partly sent, so reset the stream if the client has stopped reading.
-            // Otherwise the unsent fragments would keep their events in memory, even after those events have been
-            // compacted.
+            // Only some fragments of a response have been sent. Reset the stream if the client has stopped reading,
+            // because the unsent fragments would keep their events in memory even after a compaction.
             call.resetIfStalled();
         }
     }
@@ -224,7 +223,7 @@ public final class WatchStream implements StreamHandler {
     }
 
     private void wake(long id) {
-        // The watch may have been canceled meanwhile, and its id given to another.
+        // Since the wake-up was scheduled, the watch may have been canceled and its ID reused.
         Watcher watcher = watchers.get(id);
         if (watcher != null && !watcher.cursor.isWaiting()) {
             due.add(watcher);
@@ -242,7 +241,8 @@ public final class WatchStream implements StreamHandler {
     private void maybeReportProgress(StoreState state) {
         if (watchers.values().stream().anyMatch(watcher -> watcher.startsAfter(state.revision() + 1))) {
             // At least one watch starts at a future revision, so ignore the progress request, as etcd does. A client
-            // resumes its watches from the revision in a progress response, which would be too early for that watch.
+            // that reconnects resumes all its watches from the revision in the progress response, and would thus start
+            // that watch too early.
             progressRequested = false;
         } else if (watchers.values().stream().allMatch(watcher -> watcher.cursor.hasReached(state))) {
             progressRequested = false;

@@ -54,8 +54,8 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
     }
 
     /**
-     * Checks whether an encoded range request sets its {@code sort_order} field. If it does not, the results are sorted
-     * in ascending order of the request's {@code sort_target}.
+     * Checks whether an encoded range request sets its {@code sort_order} field. Without that field, the results are
+     * sorted by the request's {@code sort_target} in ascending order.
      */
     public static boolean namesOrder(byte[] range) throws CodecException {
         return RANGE.decode(range).flag(SORT_ORDER);
@@ -80,7 +80,7 @@ public record KvRequest(Op.Txn txn, boolean serializable) {
         return new KvRequest(txn, hasOperations && ALL_SERIALIZABLE.decode(bytes));
     }
 
-    @SuppressWarnings("ReferenceEquality") // A real read may equal the NO_OPERATION marker.
+    @SuppressWarnings("ReferenceEquality") // A real read may equal NO_OPERATION, so compare with ==.
     private static boolean lacksOperation(Op op) {
         return op instanceof Op.Txn txn
                 ? Stream.concat(txn.success().stream(), txn.failure().stream()).anyMatch(KvRequest::lacksOperation)

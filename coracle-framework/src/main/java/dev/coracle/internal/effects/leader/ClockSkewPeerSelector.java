@@ -22,12 +22,12 @@ public record ClockSkewPeerSelector(Supplier<List<Member>> members, Caller calle
     public record Hosts(GroupAddressBook contacts, Caller caller) {}
 
     /**
-     * The peers with which a member compares its clock in one round.
+     * The peers with which a member compares its clock in one check.
      *
      * @param addresses the addresses of all peers that are asked for their time, by ID
      * @param voters the IDs of the peers whose times are used in the comparison
-     * @param areHosts whether the peers are other hosts rather than members of the group. The group must keep working
-     *     if such peers do not respond
+     * @param areHosts whether the peers are other hosts rather than members of the group. If so, the group must keep
+     *     working even when the peers do not respond
      */
     record Choice(Map<Long, String> addresses, List<Long> voters, Caller caller, boolean areHosts) {}
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Delays requests, in order, until the leader has logged and applied the entries that must precede them. Thread-safe.
  */
 final class DeferredRequestQueue {
-    /** An action that proposes the next prerequisite entry that is still missing from the log. */
+    /** An action that proposes the next of the log entries that the delayed requests are waiting for. */
     interface Step {
         void run(long deadlineNanos, Reply<@Nullable Object> reply);
     }

@@ -41,8 +41,8 @@ final class DeliveryAckProposer {
     private final Map<OutboxAddress, EffectId> unlogged = new LinkedHashMap<>();
 
     /**
-     * The highest backup mark in any delivery receipt so far. A backup mark is the number that identifies a consistent
-     * backup of several groups.
+     * The highest backup mark that a recipient has reported when it acknowledged a delivery. A backup mark is the
+     * number that identifies a consistent backup of several groups.
      */
     private long mark;
 

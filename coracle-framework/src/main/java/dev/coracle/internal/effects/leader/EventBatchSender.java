@@ -35,7 +35,10 @@ public final class EventBatchSender implements OutboxBatchSender {
     private final long clusterId;
     private final String setting;
 
-    /** The executor of each topic, created for the topic's first batch. Confined to the leader's worker. */
+    /**
+     * The executor of each topic, created when the topic first has events to publish. Used only on the leader's worker
+     * thread.
+     */
     private final Map<String, Executor> executors = new HashMap<>();
 
     /**

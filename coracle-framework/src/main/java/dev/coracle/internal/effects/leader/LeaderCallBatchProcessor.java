@@ -80,8 +80,8 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     private final AtomicBoolean busy = new AtomicBoolean();
 
     /**
-     * The callbacks of the leadership handovers in progress. While there are any, the state machine starts no
-     * background work.
+     * One callback for each leadership transfer that is in progress. While the list is not empty, the state machine
+     * starts no background work.
      */
     private final List<Runnable> holds = new CopyOnWriteArrayList<>();
 
@@ -169,10 +169,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
         }
     }
 
-    /**
-     * Returns a hash of the request of the slow call that is occupying the state machine, or 0 if there is no such
-     * call.
-     */
+    /** If a slow call is occupying the state machine, returns a hash of that call's request. Otherwise returns 0. */
     public long slowCall() {
         return calls.slowCall();
     }
@@ -183,9 +180,9 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     }
 
     /**
-     * Fails the call that the state machine is still running after the member has stopped. The failure is not
-     * retryable, because the call itself may have stopped the member, for example with {@code System.exit}. A retry
-     * could then stop another member too.
+     * Fails the call that the state machine is still running, if any. Called after the member has stopped. The failure
+     * is not retryable, because the call itself may have stopped the member, for example with {@code System.exit}. A
+     * retry could then stop another member too.
      */
     public void refuseUnfinishedCall() {
         calls.failRunning(
@@ -263,8 +260,8 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
     private boolean maybePropose(Turn turn) {
         restricted = turn.closed || turn.isHeld() || turn.roomBytes == 0 || turn.receivedTooMuch;
         if (restricted) {
-            // Check again after an election timeout. Some restrictions can end without any change in this group, so
-            // nothing else would wake the state machine.
+            // Run the state machine again after an election timeout. The restriction may end without any change in this
+            // group, and nothing else would then wake the state machine.
             alarm.ringIn(timing.electionNanos(), this::wake);
         }
         if (turn.closed) {

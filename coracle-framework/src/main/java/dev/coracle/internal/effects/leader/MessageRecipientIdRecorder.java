@@ -61,9 +61,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns the route to the recipient at the given address. Returns null if this group's record of the recipient is
-     * outdated, in which case {@link #update} must be called first. Also returns null if this group itself has been
-     * replaced or deleted.
+     * Returns the route to the recipient at the given address. Returns null if the group ID that this group has
+     * recorded for the recipient is outdated; call {@link #update} in that case. Also returns null if this group itself
+     * has been replaced or deleted.
      */
     @Nullable
     Target targetOf(OutboxAddress address) {
@@ -97,8 +97,8 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this group may accept a batch of messages. The batch must be addressed to this group's cluster
-     * ID, and the sending group must not have been replaced or deleted.
+     * Returns whether this group may accept a batch of messages. The batch must carry this group's cluster ID as its
+     * recipient, and its sender must not have been replaced or deleted.
      */
     boolean accepts(InterGroupMessageBatch batch) {
         return batch.senderCluster() == 0
@@ -106,9 +106,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Records in this group's log which group currently has the given name, and then runs {@code next}. The record
-     * ensures that a message returned to that name cannot reach a different group that gets the name later.
-     * Thread-safe.
+     * Records in this group's log the ID of the group that currently has the given name, and then runs {@code next}. If
+     * a message from that group is later returned as undeliverable, the ID keeps it from reaching a newer group with
+     * the same name. Thread-safe.
      */
     void bind(String group, long deadlineNanos, Reply<?> reply, Runnable next) {
         String name = GroupNames.setOf(group);
@@ -122,9 +122,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this host's copy of the catalogue may still list a group with this name although the group has
-     * been deleted. This matters because an earlier leader may already have returned the messages for the deleted group
-     * as undeliverable. The deleted group may still be running, and could return the same messages again.
+     * Returns whether the named group may have been deleted although this host's catalogue still lists it. If it was
+     * deleted, an earlier leader of this group may already have treated the messages to it as undeliverable. The
+     * deleted group may still be running and send the same messages back, so they would be returned twice.
      */
     private boolean mayHaveMissedDeletion(String name) {
         RecipientNameBinding binding = state.bindingOf(name);
@@ -154,16 +154,16 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this group is waiting for a recipient to be restored. That is the case if this group was restored
-     * from a backup, and the recipient no longer exists. Thread-safe.
+     * Returns whether this group is waiting for the named recipient to be restored. It waits if it was itself restored
+     * from a backup and the recipient no longer exists. Thread-safe.
      */
     boolean awaitsRestore(String group) {
         return awaitsRestore(GroupNames.setOf(group), recipients.catalogue());
     }
 
     /**
-     * Proposes a log entry that updates this group's record of a batch's recipient, because the recipient was created
-     * or deleted. Fails the reply if the record is already up to date.
+     * Proposes a log entry that updates the group ID recorded for the recipient of a batch of messages. This is needed
+     * after the recipient was created or deleted. Fails {@code reply} if the ID is already up to date.
      */
     void update(OutboxAndTimerState.Batch batch, Reply<DeliveryReceipt> reply) {
         String name = GroupNames.setOf(batch.address().name());
@@ -238,9 +238,9 @@ public final class MessageRecipientIdRecorder {
 
     /**
      * Returns whether a binding, which maps a recipient's name to a group ID, was made in an earlier cluster with the
-     * same cluster ID. Hosts that are bootstrapped again from the same member list get the same cluster ID, but assign
-     * group IDs from the beginning again. A binding from the earlier cluster is recognized by a group ID that is too
-     * high for the current catalogue.
+     * same cluster ID. That happens when hosts are bootstrapped again from the same member list. The new cluster
+     * assigns group IDs from the beginning, so an old binding is recognized by a group ID that is too high for the
+     * current catalogue.
      */
     private boolean isOfEarlierHosts(
             RecipientNameBinding binding, @Nullable GroupMetadata first, GroupCatalogueState catalogue) {
@@ -268,9 +268,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether the group to which a recipient's name is bound has been deleted. If both this group and the
-     * recipient were restored from backups, the restored recipient counts as the original one. The two groups may come
-     * from the same backup. If they come from different backups, the recipient detects a gap in the messages.
+     * Returns whether the recipient that {@code binding} refers to has been deleted. If both this group and the
+     * recipient were restored from backups, the restored recipient counts as the original one, because the two may come
+     * from the same backup. If they do not, the recipient detects a gap in the messages.
      */
     private boolean hasLostRecipient(String name, RecipientNameBinding binding, GroupCatalogueState catalogue) {
         GroupMetadata first = catalogue.first(name);
@@ -281,9 +281,9 @@ public final class MessageRecipientIdRecorder {
         } else if (first == null) {
             return catalogue.nextGroup() > binding.group();
         }
-        // A single shard may be restored into a shard set that was created after the backup. The shard's binding then
-        // still refers to the old set. Do not treat that set as a deleted recipient, because messages to the shard's
-        // own set must still be delivered.
+        // This group may be a shard that was restored into a shard set that is newer than its backup. The group ID that
+        // it has recorded for its own set is then that of the old set. Do not treat the set as deleted, because
+        // messages between its shards must still be delivered.
         String own = state.origin().group();
         boolean isOwnSet = GroupNames.setOf(own).equals(name) && isCurrent(own, ownCluster, catalogue);
         return first.id() > binding.group() && !(isInherited(binding, catalogue) && (isRestored(first) || isOwnSet));
@@ -295,9 +295,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this group has caught up with the cluster's first {@code deleted} group deletions. This requires
-     * that this host's catalogue contains those deletions, and that this group has removed its records of the deleted
-     * recipients. Thread-safe.
+     * Returns whether this group has processed the first {@code deleted} deletions of groups in the cluster. This
+     * host's catalogue must include those deletions, and this group must have removed the IDs that it recorded for the
+     * deleted groups. Thread-safe.
      */
     public boolean hasSwept(long deleted) {
         GroupCatalogueState catalogue = recipients.catalogue();
@@ -342,9 +342,9 @@ public final class MessageRecipientIdRecorder {
     }
 
     /**
-     * Returns whether this group may remove its record of a recipient that no longer exists. The record is kept if
-     * messages are pending for the recipient. It is also kept if it was made in another cluster, because the recipient
-     * may still be restored into this cluster.
+     * Returns whether this group may remove the ID that it recorded for a recipient that no longer exists. The ID is
+     * kept while messages to the recipient are pending. It is also kept if it was recorded in another cluster, because
+     * the recipient may still be restored into this cluster.
      */
     private boolean mayForget(String name) {
         RecipientNameBinding binding = state.bindingOf(name);

@@ -7,8 +7,8 @@ import dev.coracle.node.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives a group access to the other groups on its hosts, as recipients of messages. The default methods apply to a
- * standalone member. Thread-safe.
+ * Lets a group look up the other groups in its cluster of hosts, in order to send messages to them. The default
+ * implementations are those for a standalone member, which has no other groups. Thread-safe.
  */
 public interface MessageRecipientLookup {
     MessageRecipientLookup NONE = new MessageRecipientLookup() {};
@@ -40,8 +40,8 @@ public interface MessageRecipientLookup {
     }
 
     /**
-     * Returns whether a missing group can come into existence only through a request at run time, rather than through a
-     * host's declaration at startup. If so, the caller need not wait for a host to declare the group.
+     * Returns whether the named group is created by a request at run time, rather than declared by a host at startup.
+     * If so, and the group is missing, the caller need not wait for a host to declare it.
      *
      * @param type the group's type, or the empty string if an undeliverable message is being returned to the group
      */

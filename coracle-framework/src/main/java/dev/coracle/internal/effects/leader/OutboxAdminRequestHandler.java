@@ -27,7 +27,7 @@ public record OutboxAdminRequestHandler(
     private static final long MAX_CLOSURE_MILLIS = TimeUnit.MINUTES.toMillis(2);
 
     void perform(OutboxAdminTask task, long deadlineNanos, Reply<EffectsStatus> reply) {
-        // Wake the leader's background work, because timers may have become due if the clock was set forward.
+        // Let the leader check its timers, because some may have become due if the clock was set forward.
         wakeLeader.run();
         if (task.action() != OutboxAdminTask.Action.STATUS && state.origin().hasBegun()) {
             beginPolicy.beforeOperator(deadlineNanos, reply, () -> act(task, deadlineNanos, reply));

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * entries are applied. A group that was restored from a backup may need such entries again. Thread-safe.
  */
 final class OutboxAndTimerEnablementProposer {
-    /** Checks that all members run a version that can apply the log entry that enables effects. */
+    /** Checks that all members run a version that supports the log entry that enables events, messages and timers. */
     interface VersionCheck {
         void pass(long deadlineNanos, Reply<?> reply, Runnable next);
     }
@@ -30,7 +30,7 @@ final class OutboxAndTimerEnablementProposer {
     private final boolean active;
 
     /**
-     * Creates the proposer of a group's {@code Begin} entry.
+     * Creates the proposer of a group's {@code Begin} entry, which enables events, messages and timers.
      *
      * @param active whether the group's commands can produce events, messages and timers. If false, the entry only
      *     gives the group an ID, so that it can receive messages.
@@ -71,8 +71,8 @@ final class OutboxAndTimerEnablementProposer {
     }
 
     /**
-     * Runs {@code next} once the entry that enables effects has been applied. If that fails or times out, fails
-     * {@code reply} with an error that tells the caller that its request had no effect.
+     * Runs {@code next} once the log entry that enables events, messages and timers has been applied. If that entry
+     * fails or times out, fails {@code reply} with an error saying that the request was not executed.
      */
     void await(long deadlineNanos, Reply<?> reply, Runnable next) {
         begun.await(deadlineNanos, reply, next);

@@ -7,9 +7,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds two objects that a host needs for one group: the router that sends the host's internal requests to the group's
- * leader, and the application's client for the group. Each is created on first use, and is kept for as long as the host
- * knows the group. Thread-safe.
+ * Caches two objects for one group on a host. One is the router that sends the host's internal requests to the group's
+ * leader, and the other is the application's client for the group. Each is created on first use, and is kept for as
+ * long as the host knows the group. Thread-safe.
  */
 public final class GroupClientCache {
     private final AtomicReference<@Nullable LeaderRequestRouter> route = new AtomicReference<>();

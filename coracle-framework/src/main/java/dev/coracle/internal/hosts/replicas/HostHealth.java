@@ -142,8 +142,9 @@ public final class HostHealth implements HostedGroupsStatus {
 
     @Override
     public void addTo(RaftStatus root, long deadlineNanos, Reply<RaftStatus> reply) {
-        // First check whether any replicas still await replacement, and only then read the catalogue. In this order, if
-        // no replica is waiting, the catalogue is sure to include all replacements.
+        // If this host replaces another, it may still be waiting for that host's replicas. Check this before reading
+        // the catalogue. If the wait is over, the catalogue is then sure to list the replicas that this host has taken
+        // over.
         String missing = copies.unreadyReason();
         GroupCatalogueState state = catalogue.get();
         long nowNanos = timing.nanoTime();
@@ -180,8 +181,8 @@ public final class HostHealth implements HostedGroupsStatus {
             readiness.onHostUnready();
             return root.activity().unreadyReason();
         }
-        // Stay unready if the running version of the application conflicts with a replica's log. A rolling deployment
-        // of that version then stops at this host.
+        // Report the host as not ready if the running application version is incompatible with a replica's log. This
+        // halts a rolling deployment of that version at this host.
         for (ReplicaLifecycleManager slot : replicas.slots()) {
             if (slot.contradictsLog()) {
                 return "its application contradicts the log of \"" + slot.name() + "\"; start the previous one";
@@ -215,8 +216,7 @@ public final class HostHealth implements HostedGroupsStatus {
         if (replica == null || slot == null || slot.isIdleByChoice()) {
             return false;
         }
-        // The host is not ready until each of its voting replicas is, because the group's quorum depends on that
-        // replica. This applies even while the replica is being moved.
+        // Wait for every replica that votes, even one that is being moved, because its group's quorum depends on it.
         boolean votes = group.voters().contains(host);
         boolean knowsVoters = group.leader() != 0 && group.unreadyReason().isEmpty();
         return votes || (replica.leaving() ? !knowsVoters : row.target() != host);

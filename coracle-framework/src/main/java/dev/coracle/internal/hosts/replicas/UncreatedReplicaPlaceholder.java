@@ -17,7 +17,7 @@ public final class UncreatedReplicaPlaceholder<C, R extends @Nullable Object, S 
     private final CompletableFuture<GroupMemberAssembler<C, R, S>> started;
     private final CompletableFuture<StopReason> stopped;
 
-    @SuppressWarnings("unchecked") // The caller has checked that the group has types C, R, S.
+    @SuppressWarnings("unchecked") // The caller has checked the group's type arguments C, R and S.
     public UncreatedReplicaPlaceholder(
             CompletableFuture<GroupMemberAssembler<?, ?, ?>> running,
             Supplier<String> whyNotRunning,

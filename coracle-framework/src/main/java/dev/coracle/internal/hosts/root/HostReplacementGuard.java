@@ -18,9 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prevents a joining host from replacing the former host at the same address if that would cost a group its majority.
- * The former host's data may still exist, for example on a volume that was not mounted, but a removed host can never
- * return. Thread-safe.
+ * Refuses a joining host that would replace a former host at the same address, if removing the former host would cost a
+ * group its majority. The removal is permanent, whereas the former host's data may still exist, for example on a volume
+ * that was not mounted. Thread-safe.
  */
 final class HostReplacementGuard {
 
@@ -52,7 +52,10 @@ final class HostReplacementGuard {
         this.timing = timing;
     }
 
-    /** Returns a future for the reason why the former host must not be removed, or the empty string if it may be. */
+    /**
+     * Checks whether the host {@code former} may be removed. The future completes with the reason why not, or with the
+     * empty string if it may.
+     */
     CompletableFuture<String> refusal(long former, long deadlineNanos) {
         List<GroupMetadata> rows = catalogue.get().groupsOn(former);
         List<Long> others = membership.get().table().members().keySet().stream()
@@ -71,8 +74,8 @@ final class HostReplacementGuard {
 
     private static List<Long> voters(GroupMetadata row, ReplicaReportCollector.Answers answers) {
         return answers.of(row).entrySet().stream()
-                // Ignore a replica that does not list itself as a voter. It is still being moved to its host, and may
-                // know only the group's very first configuration.
+                // Ignore a replica that does not list itself as a voter. Such a replica is still being moved to its
+                // host, so its list of voters may be the group's initial one.
                 .filter(each -> each.getValue().lastVoters().contains(each.getKey()))
                 .map(Map.Entry::getValue)
                 .max(Comparator.comparingLong(report -> report.status().applied()))

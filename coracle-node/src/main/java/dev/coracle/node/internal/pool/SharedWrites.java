@@ -52,7 +52,7 @@ public final class SharedWrites {
         rounds.dispatchLaterIf(loops::isBeforeAction);
     }
 
-    /** Returns the worker that runs all storage writers and syncs the log. */
+    /** Returns the worker that runs every node's storage writer, and then syncs the shared log. */
     public Rounds agent() {
         return rounds;
     }
@@ -97,8 +97,8 @@ public final class SharedWrites {
     }
 
     /**
-     * The agent that appends one writer's batch. The sync and the completion of the batch follow at the end of the
-     * round.
+     * Runs one node's storage writer to append its pending writes. They are synced and reported as done after all other
+     * nodes have appended theirs.
      */
     private final class Writer implements Agent {
         private final StorageWriter writer;
@@ -110,8 +110,8 @@ public final class SharedWrites {
         }
 
         /**
-         * Appends at most one batch, and returns 0 so that it is not called again before the shared sync. The storage
-         * writer wakes itself if it has more to write.
+         * Appends at most one batch of writes. Always returns 0, so that this method is not called again before the
+         * shared log is synced. The storage writer wakes itself if it has more to write.
          */
         @Override
         public int doWork(long nowNanos) {

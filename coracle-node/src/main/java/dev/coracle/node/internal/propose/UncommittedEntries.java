@@ -28,7 +28,7 @@ public final class UncommittedEntries {
     /** The batches of uncommitted entries that are charged to the memory budget, in ascending index order. */
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
-    /** The bytes that have been reserved for the next batch. */
+    /** The bytes reserved in the memory budget for the next batch of proposals. */
     private long batchBytes;
 
     /** Whether the log may hold uncommitted entries that have not been charged to the budget. */
@@ -54,7 +54,8 @@ public final class UncommittedEntries {
     void onProposed(Proposal proposal, int count) {
         if (share.isLimited() && proposal.outcome() == ProposalOutcome.APPENDED) {
             while (!charges.isEmpty() && charges.getLast().lastIndex() >= proposal.firstIndex()) {
-                // The new batch reuses these indexes, so the older entries were overwritten. Release their memory.
+                // The new entries have overwritten older entries at the same indexes, so release the older entries'
+                // memory.
                 share.release(charges.removeLast().bytes());
             }
             charges.addLast(new Charge(proposal.firstIndex() + count - 1, batchBytes));
@@ -66,8 +67,8 @@ public final class UncommittedEntries {
 
     /**
      * Records that this node has become the leader. The next call to {@code release} then charges the log's existing
-     * uncommitted entries to the memory budget. Those entries are all on disk by now, because they were written before
-     * this node's vote for itself.
+     * uncommitted entries to the memory budget. Those entries are all on disk, because this node wrote them before it
+     * stored its vote in the election that it has just won.
      */
     public void onElected() {
         inherits = true;
@@ -101,7 +102,8 @@ public final class UncommittedEntries {
         for (long next = commit + 1; next <= log.lastIndex(); ) {
             List<Entry> page = log.readStored(next, PAGE_BYTES);
             if (page.isEmpty()) {
-                // A pending log write is overwriting the remaining entries, so do not charge them.
+                // An empty page means that a pending write is replacing the remaining entries. Do not charge those to
+                // the budget.
                 return;
             }
             long bytes = page.stream().mapToLong(Entry::encodedSize).sum();

@@ -5,11 +5,11 @@ import dev.coracle.raft.Message;
 import java.util.Arrays;
 
 /**
- * A flag on a heartbeat by which the leader promises not to use that heartbeat to obtain a {@link LeaderLease}. If the
- * leader then crashes, the follower may vote without waiting for the election timeout.
+ * A flag on a heartbeat, which promises that the leader will not use that heartbeat to obtain a {@link LeaderLease}. If
+ * the leader then crashes, the follower has no lease to respect, and may vote without waiting for the election timeout.
  *
- * <p>The flag is an extra byte in the heartbeat's context. A follower that does not support it simply echoes it in its
- * response, along with the rest of the context.
+ * <p>The flag is an extra byte in the heartbeat's context. A follower that does not support the flag simply echoes the
+ * whole context in its response.
  */
 public final class LeaseWaiver {
     private static final byte MARK = 'W';
@@ -34,8 +34,8 @@ public final class LeaseWaiver {
     }
 
     /**
-     * Restores the Raft core's own context in a heartbeat reply, by removing the byte that {@link #addTo} appended to
-     * the heartbeat. Other messages are returned unchanged.
+     * Removes the byte that {@link #addTo} appended from the context that a heartbeat reply echoes, so that the Raft
+     * core sees its original context. Other messages are returned unchanged.
      */
     public static Message removeFrom(Message message) {
         if (!(message instanceof Message.HeartbeatReply reply) || !isIn(reply.context())) {

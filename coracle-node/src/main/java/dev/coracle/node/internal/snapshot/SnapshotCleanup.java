@@ -45,8 +45,8 @@ public final class SnapshotCleanup {
     private final Set<EntryId> stored = new LinkedHashSet<>();
 
     /**
-     * The newest snapshot that the node uses, if older snapshots need to be purged, and otherwise null. The next
-     * cleanup deletes older snapshots until only {@code keptSnapshots} remain, including this one.
+     * The newest snapshot that the node uses, or null if no older snapshots need to be deleted. The next cleanup
+     * deletes older snapshots until only {@code keptSnapshots} remain, including this one.
      */
     private @Nullable EntryId purgeUpTo;
 
@@ -67,7 +67,7 @@ public final class SnapshotCleanup {
     }
 
     /**
-     * Deletes the snapshots whose data was stored before a restart, but whose metadata never reached the log. Called
+     * Deletes the snapshots that an earlier run of this node stored but never recorded in the log. Called at startup,
      * before anything else uses the store.
      */
     public void recover(SnapshotStore store, long group, StoredLog log) throws StorageException {
@@ -87,8 +87,8 @@ public final class SnapshotCleanup {
     }
 
     /**
-     * Returns the next {@code InstallSnapshot} message whose data is known to be in the store, or null if there is
-     * none.
+     * Returns the next received {@code InstallSnapshot} message. Returns null if there is none, or if its snapshot is
+     * not yet known to be stored.
      */
     public Message.@Nullable InstallSnapshot nextMessage(Inbox inbox) {
         while (waiting == null) {

@@ -59,7 +59,7 @@ public final class StorageWriter extends NodeAgent {
     /** Whether anything was written since the last sync. */
     private boolean dirty;
 
-    // The kinds of sync that the current batch needs before it is reported as written.
+    // Whether the current batch needs LogStore.sync, or LogStore.syncCommit, before it is reported as written.
     private boolean mustSync;
     private boolean mustSyncCommit;
 
@@ -120,7 +120,7 @@ public final class StorageWriter extends NodeAgent {
         return mustSync && dirty;
     }
 
-    /** Tells whether the appended batch needs {@link LogStore#syncCommit}. */
+    /** Tells whether the appended writes need {@link LogStore#syncCommit}, which also syncs the commit index. */
     public boolean needsCommitSync() {
         return mustSyncCommit;
     }

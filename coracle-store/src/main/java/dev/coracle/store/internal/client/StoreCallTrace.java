@@ -28,7 +28,7 @@ public final class StoreCallTrace {
     private final RequestObserver.Trace trace;
 
     /**
-     * The error of this call's last failed request. If the call sends another request, the trace records a retry with
+     * The error of this call's last failed request. The call's next request, if any, is traced as a retry caused by
      * this error.
      */
     private final AtomicReference<@Nullable String> failure = new AtomicReference<>();

@@ -103,8 +103,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     }
 
     /**
-     * Runs a step when a framework request completes. If the request is still pending well after its timeout, because
-     * of an error in the framework, it is failed with an unknown outcome.
+     * Runs a callback when a request to the Raft member or client completes. If the request is still pending well after
+     * its timeout, which means an error in the member or client, this method fails it with an unknown outcome.
      */
     <T> void whenAnswered(
             CompletableFuture<T> request,
@@ -116,8 +116,8 @@ public final class StoreCallbackScheduler implements AutoCloseable {
     }
 
     /**
-     * Returns whether {@link #whenAnswered} failed the request as overdue. The framework may still count such a request
-     * as pending.
+     * Returns whether {@link #whenAnswered} caused this failure because a request outlived its timeout. The Raft member
+     * or client may still regard that request as pending.
      */
     static boolean isOverdue(Throwable failure) {
         return OVERDUE.equals(StoreExceptionFactory.cause(failure).getMessage());
@@ -349,7 +349,10 @@ public final class StoreCallbackScheduler implements AutoCloseable {
         private final BiConsumer<T, @Nullable Throwable> action;
         private final @Nullable Long deadlineNanos;
 
-        /** The number of the scheduler's periodic checks since the deadline passed. Used only on the timer thread. */
+        /**
+         * How many of the scheduler's periodic checks have found the future pending after its deadline. Used only on
+         * the timer thread.
+         */
         private int overdueSweeps;
 
         Dependent(

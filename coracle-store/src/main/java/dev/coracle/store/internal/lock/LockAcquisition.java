@@ -37,8 +37,8 @@ final class LockAcquisition {
     private static final long FIRST_STEP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The number of requests in a process's first attempt: reading the lock, creating the lease and putting the key.
-     * Each gets the full request timeout.
+     * The number of requests in a process's first attempt to acquire a lock: one reads the lock, one creates the lease,
+     * and one adds the key. Each gets the full request timeout.
      */
     private static final int FIRST_REQUESTS = 3;
 
@@ -256,15 +256,16 @@ final class LockAcquisition {
     }
 
     private void awaitTurn(LockQueueEntry claim, long createRevision) {
-        // An invalid lease needs no handling here, because each of its waiters is notified separately and starts over.
+        // Just return if the lease is invalid. The lease notifies each of its waiters, and this acquisition then starts
+        // over.
         if (!isCurrent(claim) || !claim.lease.isValid()) {
             return;
         }
         CompletableFuture<StoreResponse> poll =
                 requests.polls().poll(new Request.AwaitTurn(rivals, claim.waitingKey, createRevision));
         if (poll.isDone()) {
-            // Continue in a new task to avoid deep recursion: a whole queue may finish together, each waiter waking the
-            // next.
+            // Continue in a new task. Many waiters may finish at the same time, and each wakes the next, so direct
+            // calls would recurse deeply.
             later(() -> takeTurn(claim, createRevision, poll));
         } else {
             takeTurn(claim, createRevision, poll);
@@ -278,9 +279,8 @@ final class LockAcquisition {
                     if (failure != null) {
                         retryOrFail(failure, () -> awaitTurn(claim, createRevision));
                     } else if (turn == StoreResponse.Turn.FIRST) {
-                        // For a semaphore (movesKey() is true), do not wake this process's other waiters yet. The first
-                        // waiter in the queue grants permits to the waiters behind it, so they cannot proceed before it
-                        // has done so.
+                        // For a semaphore (movesKey() is true), do not wake this process's other waiters yet. They
+                        // cannot proceed until this waiter, which is now first in the queue, has granted them permits.
                         leaveQueue(claim, createRevision, !claim.movesKey());
                     } else if (turn == StoreResponse.Turn.GONE && claim.movesKey()) {
                         leaveQueue(claim, createRevision, true);
@@ -308,9 +308,9 @@ final class LockAcquisition {
     }
 
     /**
-     * Reads the oldest conflicting key in the lock's queue, and wakes all of this process's waiters that are ahead of
-     * that key. Those waiters then poll the cluster concurrently. If the read fails, no waiter is woken here, and they
-     * poll one after another instead.
+     * Wakes all of this process's waiters that are ahead of the oldest conflicting key in the lock's queue, so that
+     * they poll the cluster concurrently. If reading that key fails, this method wakes nobody, and the waiters poll one
+     * after another instead.
      */
     private void wakeGroup() {
         scheduler.whenDone(
@@ -354,8 +354,8 @@ final class LockAcquisition {
     }
 
     private void win(LockQueueEntry claim, long token) {
-        // Allocate the result first. Running out of memory after clearing "current" would leave a key that nobody
-        // deletes.
+        // Allocate the result before clearing "current". Once it is cleared, an OutOfMemoryError would leave the lock's
+        // key in the store with nobody to delete it.
         Optional<Won> won = Optional.of(new Won(claim, token));
         if (!claim.lease.isValid()) {
             beginAgain(claim);

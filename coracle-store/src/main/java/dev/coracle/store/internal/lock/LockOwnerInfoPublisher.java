@@ -34,8 +34,8 @@ final class LockOwnerInfoPublisher {
     private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The maximum number of keys with lock acquisition times that one transaction may write. A transaction can have 128
-     * operations, and one is reserved for the key that stores the process's name.
+     * The maximum number of keys that one transaction writes to record when locks were acquired. A transaction can have
+     * 128 operations, and one is reserved for the key that stores the process's name.
      */
     private static final int MAX_GROUPS = 127;
 
@@ -48,8 +48,8 @@ final class LockOwnerInfoPublisher {
     private final AtomicBoolean named = new AtomicBoolean();
 
     /**
-     * Whether the store was found full. No keys are added until it has ample free space, because the locks need that
-     * space more.
+     * Whether the store was found to be full. If so, this class adds no keys until there is ample free space again, to
+     * leave that space for locks.
      */
     private volatile boolean crowded;
 
@@ -132,7 +132,8 @@ final class LockOwnerInfoPublisher {
     }
 
     /**
-     * Updates the keys that show this process's name and lock acquisition times. Sends at most one request per second.
+     * Updates the keys that show this process's name and when it acquired its locks. Sends at most one request per
+     * second.
      */
     void tick(ProcessLease holder) {
         if (!request.isDone() || scheduler.nanoTime() - nextNanos < 0) {

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Implements {@link FencedSemaphore} as a queue of keys. */
+/** Implements {@link FencedSemaphore} with a queue of store keys, one per holder or waiter. */
 final class QueueBasedSemaphore implements FencedSemaphore {
     private final LockManager.AcquisitionQueue contest;
     private final SemaphoreGrantPolicy permits;

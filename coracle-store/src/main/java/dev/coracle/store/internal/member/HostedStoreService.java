@@ -52,7 +52,7 @@ public final class HostedStoreService implements GroupService<Request, StoreResp
         member = new RunningStoreMember(replica, machine, world, true);
     }
 
-    /** Returns the member, or null until the replica has started. */
+    /** Returns the running store member, or null until the replica has started. */
     @Nullable
     RunningStoreMember member() {
         return member;

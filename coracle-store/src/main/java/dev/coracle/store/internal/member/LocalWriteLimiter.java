@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 /**
  * Limits the pending writes that come from this member's own process. Thread-safe.
  *
- * <p>{@link HeapAdmissionGate} does not check these writes while the member is a follower, although they use the
- * follower's heap. If the follower then becomes the leader, the pending writes even enter the log without that check.
+ * <p>These writes use this member's heap, but {@link HeapAdmissionGate} checks writes only on the leader. A write that
+ * was submitted while this member was a follower also bypasses that check if this member then becomes the leader.
  */
 final class LocalWriteLimiter {
     private final HeapAdmissionGate gate;
@@ -25,8 +25,8 @@ final class LocalWriteLimiter {
     }
 
     /**
-     * Sends one attempt of a write. If too many writes are already in flight, fails instead with the same retryable
-     * refusal that a leader would use.
+     * Sends one attempt of a write. If the writes in flight already use too much heap, fails the attempt instead, with
+     * the retryable error that a leader uses in that case.
      */
     CompletableFuture<StoreResponse> pace(
             Request request, StoreState state, Supplier<CompletableFuture<StoreResponse>> send) {

@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the heap that older states still occupy on this member, because a snapshot in progress or the watches refer
- * to them. Thread-safe.
+ * Estimates the heap used by older versions of the store's state. Such versions stay in memory while a snapshot in
+ * progress or a watch refers to them. Thread-safe.
  */
 final class RetainedRevisionHeapEstimator {
     private final LocalWatchEventFeed feed;
@@ -19,7 +19,7 @@ final class RetainedRevisionHeapEstimator {
     /** The state that is being written to a snapshot, or null. A member writes only one snapshot at a time. */
     private volatile @Nullable StoreState pinned;
 
-    /** The oldest revision in the store's history as it was just before the most recent compaction. */
+    /** The revision at which the store's history began before the most recent compaction. */
     private volatile long dropped;
 
     RetainedRevisionHeapEstimator(LocalWatchEventFeed feed) {
@@ -29,7 +29,8 @@ final class RetainedRevisionHeapEstimator {
     StateMachine.PinnedState pin(StoreState state) {
         pinned = state;
         return new StateMachine.PinnedState() {
-            // Cleared by close(), so that the state is freed even if this object is still referenced.
+            // The state to write. close() clears it, so that it can be freed even while this object is still
+            // referenced.
             private volatile @Nullable StoreState open = state;
 
             @Override

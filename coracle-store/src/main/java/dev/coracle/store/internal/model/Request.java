@@ -87,10 +87,11 @@ public sealed interface Request {
     record AwaitChanges(Span span, Cursor from) implements Question {}
 
     /**
-     * A watch's position in the history.
+     * A watch's position in the store's event history.
      *
      * @param clusterId the ID of the cluster that the history belongs to, or 0 for any cluster
-     * @param skip the number of the revision's events, in any key range, that have already been read
+     * @param skip how many events of {@code revision} have already been read, counting those outside the watched key
+     *     range too
      */
     record Cursor(long clusterId, long revision, long skip) {}
 }

@@ -125,8 +125,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * Turns a client's action into a request with a unique number. {@code asked} is the host that receives the request.
-     * If a fault currently makes the application throw on that host, the request may be chosen to throw an exception on
-     * every member.
+     * If a fault is injecting application exceptions on that host, this method may set the request up to throw on every
+     * member.
      */
     public Numbered<C> request(Workload.Action<C, R, S> action, Host asked) {
         int number = nextRequest();
@@ -175,7 +175,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
     public static long lastIndexIn(byte[] backup) {
         String text = new String(backup, StandardCharsets.ISO_8859_1);
         long last = 0;
-        // A backup of an on-disk state machine also contains files with older states, so take the highest index.
+        // A backup of an on-disk state machine also contains older states, each with its own marker. Take the highest
+        // index.
         for (int at = text.indexOf(MARKER); at >= 0; at = text.indexOf(MARKER, at + 1)) {
             last = Math.max(last, ByteBuffer.wrap(backup).getLong(at + MARKER.length()));
         }
@@ -297,8 +298,8 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
 
     /**
      * A state machine that implements {@link DiskStateMachine} only so that the host treats its group as an on-disk
-     * group. It only answers queries. The host applies commands to a {@link TableMachine} that wraps it and owns the
-     * files.
+     * group. The host calls it directly only for queries. Commands go through a {@link TableMachine}, which wraps this
+     * state machine and owns the files.
      */
     private final class MachineOnDisk extends Machine implements DiskStateMachine<Numbered<C>, Numbered<R>> {
         MachineOnDisk(Host host) {
@@ -336,7 +337,7 @@ public final class Application<C, R extends @Nullable Object, S extends StateMac
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The entry's Effects has this machine's command type.
+        @SuppressWarnings("unchecked") // The cast is safe: the entry's Effects uses this command type.
         public Numbered<R> apply(Numbered<C> request, EntryInfo entry) {
             EntryInfo inner = entry.withEffects(
                     new WorkloadEffects<>((Effects<Numbered<C>>) entry.effects().orElseThrow()));

@@ -90,8 +90,8 @@ final class Audit implements Reports {
         Life life = ledger.current().get(group);
         if (last != null && life != null) {
             life.lastEvent = last;
-            // The group was recovered, and the recovery reported that bookings after its commit index may lose their
-            // events and messages. So do not count those losses as violations.
+            // The group was recovered from a surviving replica. The recovery has reported that bookings after the
+            // replica's commit index may lose their events and messages, so such losses are not violations.
             life.journal.stream()
                     .filter(line -> line.entry().index() > last.committedIndex()
                             && line.entry().index() <= last.id().index()
@@ -223,9 +223,9 @@ final class Audit implements Reports {
     }
 
     /**
-     * Returns the violations found for a deleted group. The deletion must have reported at least one dropped timer for
-     * each incomplete request, and for each unsent transfer that it did not report as a dropped message. Such transfers
-     * count because a timer may have been returning them as undeliverable.
+     * Returns the violations found for a deleted group. The deletion must have reported enough dropped timers to
+     * explain all lost work. That is one timer for each incomplete request, and one for each unsent transfer that was
+     * not reported as a dropped message. A timer may have been about to return such a transfer as undeliverable.
      */
     private List<String> auditDeletion(Deleted group) {
         List<String> found = new ArrayList<>(statements.audit(group.life));
@@ -244,8 +244,8 @@ final class Audit implements Reports {
     }
 
     /**
-     * Returns the bookings of each request that is incomplete or was applied twice. A request must be applied once per
-     * idempotency key, and a timer must either fire once or be canceled.
+     * Returns the requests that are incomplete or were applied twice, each as its list of bookings. A request must be
+     * applied once per idempotency key, and its timer, if any, must either fire once or be canceled.
      */
     private List<List<Booking>> requestsOf(Life life) {
         List<List<Booking.Kind>> right = List.of(

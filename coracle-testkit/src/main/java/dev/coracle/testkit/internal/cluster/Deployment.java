@@ -207,7 +207,7 @@ public abstract class Deployment<C, R extends @Nullable Object> extends RaftGrou
         return latest(host).failure;
     }
 
-    /** Records that the cause of a host's failed start has been removed. */
+    /** Forgets a host's failed start. Call this once the cause has been fixed. */
     public void forgetStartFailure(int host) {
         latest(host).failure = null;
     }

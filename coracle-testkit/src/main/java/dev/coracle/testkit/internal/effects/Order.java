@@ -7,22 +7,25 @@ import java.nio.ByteBuffer;
 /**
  * A command for the {@link Tally} state machine.
  *
- * @param subject the idempotency key of a client's command, or 0; for a timer, its name; for a message or refund, the
- *     number of the other group
+ * @param subject depends on the kind: a client command's idempotency key (or 0), a timer's name, or the number of the
+ *     other group for a message or refund
  * @param sequence the sequence number among a group's timers, or among the messages of one kind between two groups
- * @param hops how many further generations of effects this command may cause
- * @param seed the random seed that selects the command's effects
+ * @param hops the maximum length of the chain of further timers and messages that this command may cause
+ * @param seed the random seed that selects the command's events, messages and timers
  */
 public record Order(Kind kind, int subject, int sequence, int hops, int seed) {
     /** The kinds of command. Each is encoded as its ordinal. */
     public enum Kind {
         /** An ordinary client command. */
         WORK,
-        /** A client command that produces effects and is then refused. All of its effects must be discarded. */
+        /**
+         * A client command that produces events, messages or timers and is then refused, so that they must all be
+         * discarded.
+         */
         DOOMED,
         /**
-         * A client command that sends {@code sequence} messages to the next group. The groups form a ring, and each one
-         * forwards the messages to its successor.
+         * A client command that sends a burst of messages to the next group; {@code sequence} gives their number. The
+         * groups form a ring, and each one forwards the messages to its successor.
          */
         FLOOD,
         /** A client command that emits one event. */

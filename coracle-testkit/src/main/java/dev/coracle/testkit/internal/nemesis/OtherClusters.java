@@ -38,9 +38,9 @@ public final class OtherClusters {
     public static final long UNRELATED_ID = 1_000_000;
 
     /**
-     * How often the simulation checks an extra cluster's only member, and restarts the member if it has stopped. A
-     * member that has created a duplicate cluster by mistake also gets this long to stop, once the original cluster has
-     * contacted it.
+     * How often the simulation checks an extra cluster's only member, and restarts that member if it has stopped. This
+     * is also a deadline: if the extra cluster duplicates the cluster under test, its member must stop within this time
+     * after the cluster under test has contacted it.
      */
     private static final Duration CHECK_INTERVAL = Duration.ofNanos(2 * Timing.ELECTION_NANOS);
 
@@ -83,8 +83,8 @@ public final class OtherClusters {
     void start(long id, String address) {
         beforeReuse.run();
         Host host = processes.addOutsider(address);
-        // Set the clock ahead, so that the extra cluster looks younger than the cluster under test. If the same member
-        // id has created both clusters, the younger cluster is the one that must stop.
+        // Set the clock ahead, so that the extra cluster gets a later creation time than the cluster under test. If the
+        // same member ID has created both clusters, the one that was created later must stop.
         host.jumpClock(Duration.ofDays(1).toNanos());
         new Founder(id, host, kind).supervise(CHECKS);
     }
@@ -98,9 +98,9 @@ public final class OtherClusters {
     }
 
     /**
-     * Checks that a key-value store cluster and an application's cluster refuse each other's clients. Starts an extra
-     * cluster at {@code address} to play whichever of the two is missing. Also checks that a member of the wrong kind
-     * cannot join the cluster under test.
+     * Checks that key-value store clusters and application clusters refuse each other's clients. To do so, starts an
+     * extra cluster at {@code address} whose kind differs from that of the cluster under test. Also checks that a
+     * member of the wrong kind cannot join the cluster under test.
      */
     void startOtherKind(String address) {
         beforeReuse.run();
@@ -183,8 +183,8 @@ public final class OtherClusters {
             this.host = host;
             this.runs = runs;
             running++;
-            // If the cluster under test consists of multi-group hosts, an extra cluster of the same kind also runs a
-            // host.
+            // Run the extra cluster as a multi-group host if the cluster under test uses such hosts and is of the same
+            // kind (store or application).
             this.isHost = !cluster.hostedGroups().isEmpty() && runs.equals(kind);
         }
 

@@ -13,8 +13,8 @@ public sealed interface Change {
     record Recovery(long commit) implements Change {}
 
     /**
-     * An action that restores a group from a backup. {@code source} names the group in the backup whose state is used.
-     * {@code isOfAll} is true if all groups are restored together.
+     * An action that restores a group from a backup. The backup may contain several groups, and {@code source} names
+     * the one to copy. {@code isOfAll} is true if all groups are restored together.
      */
     record Restore(Backup backup, String source, boolean publishes, boolean isOfAll) implements Change {}
 }

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Simulates the operations of the {@code cluster effects} command. The caller must have reserved the affected groups
- * for its exclusive use. Each operation returns whether it was performed.
+ * Simulates the operations of the {@code cluster effects} command. The caller must ensure that no other operation uses
+ * the affected groups at the same time. Each operation returns whether it was performed.
  */
 record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business business) {
     boolean release(String group) {
@@ -25,8 +25,8 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
     }
 
     /**
-     * Accepts all gaps (lost messages) between groups. The gaps are listed first, so that the checks learn of them even
-     * if the response to {@code accept-gaps} is lost.
+     * Tells the cluster to accept all gaps (lost messages) between groups. Lists the gaps first, so that the
+     * simulation's checks learn of them even if the response to {@code accept-gaps} is lost.
      */
     boolean acceptGaps() {
         return gapsOf("gaps", HostClient::gaps).isEmpty()
@@ -79,8 +79,8 @@ record EffectOperations(Fleet fleet, Groups groups, Waiting waiting, Business bu
     }
 
     /**
-     * Returns descriptions of the events, messages and timers that are still pending in any group. If a group has
-     * suspended publishing after a restore or recovery, this method also lets it resume.
+     * Returns descriptions of the events, messages and timers that are still pending in any group. As a side effect,
+     * resumes publishing in each group that suspended it after a restore or recovery.
      */
     List<String> pending() {
         List<String> pending = new ArrayList<>();

@@ -158,8 +158,8 @@ final class EffectsLoad {
     }
 
     /**
-     * Sends a random administrative request about a group's events and messages. The request changes nothing unless
-     * messages between groups were lost or the cluster was restored.
+     * Sends a random administrative request about a group's events and messages. These requests are meant for use after
+     * a message loss or a restore, and change nothing at other times.
      */
     private void operate(int host, int group, SplittableRandom random) {
         Raft<Order, Long, ?> member =

@@ -94,7 +94,10 @@ public final class StoreRun implements SeedRun {
     private final Users users;
     private final StoreProcesses storeProcesses;
 
-    /** Gives the members little heap memory, and checks that the store's data fits. Null in runs without that test. */
+    /**
+     * The test that limits the members' heaps and checks that the store's data still fits, or null if this run omits
+     * it.
+     */
     private final @Nullable SmallHeaps smallHeaps;
 
     private final RunSteps steps;
@@ -105,8 +108,9 @@ public final class StoreRun implements SeedRun {
     private int operations;
 
     /**
-     * The highest wall-clock time at which a cluster was created or restored in this run. A cluster's first term comes
-     * from the wall clock, so clients may refuse a restored cluster that does not start well after this time.
+     * The latest wall-clock time at which a cluster was created or restored in this run. A cluster's first term is
+     * derived from the wall clock. A cluster that is restored too soon after this time may therefore have a lower term
+     * than the old one, and clients would refuse it.
      */
     private long beginningMillis;
 
@@ -240,9 +244,9 @@ public final class StoreRun implements SeedRun {
         users.finish();
         steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         if (nemesis.done().containsKey(Fault.EMPTY_DISK)) {
-            // EMPTY_DISK can create a second cluster, when one of the original members restarts with an empty disk and
-            // a changed list of members. A client that has never received a response may have connected to that second
-            // cluster, so kill such clients.
+            // The EMPTY_DISK fault can create a second cluster, by restarting an initial member with an empty disk and
+            // a changed member list. Kill the clients that have never received a response, because they may have
+            // connected to that second cluster.
             storeProcesses.killUnanswered();
         }
         storeProcesses.connected().stream().limit(1).forEach(storeProcesses::kill);
@@ -315,8 +319,8 @@ public final class StoreRun implements SeedRun {
      * Client processes keep running during the restore, even those that hold locks granted by the lost cluster.
      */
     private void loseCluster() {
-        // Only the run's first restore may use StoreRevisions.SMALL, which keeps revision numbers small. After an
-        // earlier restore, that option is either refused or unsafe.
+        // Use StoreRevisions.SMALL, which keeps revision numbers small, only for the run's first restore. In a later
+        // restore, that option would be refused or could reissue old fencing tokens.
         boolean small = !restored && seed % 2 == 0;
         restored = true;
         StoreRevisions revisions = small ? StoreRevisions.SMALL : StoreRevisions.LARGE;
@@ -348,9 +352,9 @@ public final class StoreRun implements SeedRun {
     }
 
     /**
-     * Sends a write through the member on {@code host}, to test whether the cluster still commits. On success,
-     * {@code done} receives the leader's commit index from before the write, because the store does not reveal the
-     * write's own log index.
+     * Sends a write through the member on {@code host}, to test whether the cluster still commits. The store does not
+     * reveal the write's log index. On success, {@code done} therefore receives the commit index that the leader had
+     * before the write.
      */
     private void write(int host, LongConsumer done) {
         NodeView leader = operator.leader();

@@ -50,10 +50,16 @@ final class TightHosts implements AutoCloseable {
     private static final Heap HEAP = new Heap(100 << 20, true, 0);
     private static final long DISK_RESERVE_BYTES = 192 << 20;
 
-    /** The tolerance of the heap check: how many KiB replicas may load between two measurements of the heap. */
+    /**
+     * How many KiB replicas may exceed a host's heap capacity by. This allows for data loaded between two heap
+     * measurements.
+     */
     private static final int HEAP_SLACK = 32;
 
-    /** The tolerance of the disk check: how many KiB a disk may free before its capacity is next adjusted. */
+    /**
+     * How many KiB a replica may exceed a host's disk capacity by. This allows for space freed between two resizings of
+     * the disk.
+     */
     private static final int DISK_SLACK = 128;
 
     private final Processes processes;
@@ -61,7 +67,7 @@ final class TightHosts implements AutoCloseable {
     private final List<Load> loads;
     private final Map<Integer, Room> rooms = new TreeMap<>();
 
-    /** For each host, the latest state machine of each group in its current process. */
+    /** For each host, the latest state machine of each group. A host's entry is reset when it restarts. */
     private final Map<Integer, Map<Load, Ballast>> machines = new HashMap<>();
 
     private final RunSteps steps;
@@ -75,7 +81,8 @@ final class TightHosts implements AutoCloseable {
             builder.segmentBytes(8 << 10).heartbeatTicks(3);
             machines.put(host, new LinkedHashMap<>());
             processes.process(host).setHeap(HEAP);
-            // Replicas may use only 80% of a heap, so make the heap 5/4 of the capacity intended for them.
+            // A host lets its replicas use only 80% of its heap, so set the heap to 5/4 of the capacity that the
+            // replicas should have.
             processes.process(host).setLiveHeap((roomOf(host).heap() << 10) / 4 * 5, () -> used(host) << 10);
         });
         for (Load load : loads) {
@@ -144,8 +151,8 @@ final class TightHosts implements AutoCloseable {
     }
 
     private void onStart(int host, Load load, Ballast machine) {
-        // Check only replicas that are moved to a host while it is running. A replica that starts together with its
-        // host was placed there earlier.
+        // Check the capacity only for a replica that is moved to a running host. A replica that starts together with
+        // its host is not a new arrival.
         boolean arrives = cluster.host(host) != null;
         Room room = roomOf(host);
         if (arrives && (load.size() > room.heap() + 1 || load.size() > room.disk() + DISK_SLACK)) {

@@ -23,7 +23,8 @@ final class SharedHolds {
     }
 
     /**
-     * Returns the fencing token that must be exceeded by every hold requested from now on for this lock or semaphore.
+     * Returns the highest fencing token granted so far for a lock or semaphore. Every acquisition requested later must
+     * get a higher one.
      */
     long floor(String structure) {
         return highest.getOrDefault(structure, 0L);
@@ -35,8 +36,8 @@ final class SharedHolds {
                 context.violated(Invariant.WRITERS_ARE_ALONE, held + " and " + other + " are both valid");
             }
         }
-        // As long as this acquisition is valid, no conflicting acquisition can have been granted after it. Its fencing
-        // token must therefore exceed the tokens of all conflicting acquisitions so far.
+        // If this acquisition is still valid, all conflicting acquisitions so far must have been granted before it. Its
+        // fencing token must therefore be higher than theirs.
         long rivals = (writes(held) ? highest : highestOfWriters).getOrDefault(held.lock(), 0L);
         checkToken(held, holds.isExclusive(held) && held.isValid() ? Math.max(rivals, held.floor()) : held.floor());
         if (writes(held)) {

@@ -27,7 +27,7 @@ final class SentCalls {
      */
     private final @Nullable Call[] calls;
 
-    /** The number of pending requests, plus one until the frame has been filled. */
+    /** The number of pending requests. It is one higher while requests are still being added to the frame. */
     private final AtomicInteger open = new AtomicInteger(1);
 
     private final Consumer<SentCalls> onEnd;

@@ -49,8 +49,8 @@ final class Window {
     private int requests;
 
     /**
-     * Adds a sent bundle to the window. The bundle is ignored if all its requests are for Raft groups that are already
-     * known to respond late.
+     * Adds a bundle (a batch of requests) that has been sent to the window. Does nothing if all its requests are for
+     * Raft groups that are marked as overdue.
      */
     void add(SentCalls bundle, List<CallRequest> sent) {
         bundle.counted = overdue.isEmpty()
@@ -77,10 +77,10 @@ final class Window {
     }
 
     /**
-     * Returns how long the queued requests must wait at most before they are sent, or 0 if they may be sent now.
+     * Returns how much longer the queued requests may have to wait before they are sent, or 0 if they may be sent now.
      *
-     * <p>A full window normally makes requests wait. They are sent anyway once their number reaches half the number of
-     * requests in the window, because the leader may be delaying its next batch of log entries until they arrive.
+     * <p>Requests normally wait while the send window is full. They are sent anyway once there are half as many queued
+     * requests as unanswered ones, because the leader may be delaying its next batch of log entries until they arrive.
      *
      * @param manyGroups whether the remote node is a multi-group host
      */

@@ -50,7 +50,7 @@ public final class CallClient {
     /** Decrements the count of pending requests. Runs once for each request that {@link #admit} has counted. */
     private final Runnable release = pendingCalls::decrementAndGet;
 
-    /** The call streams by address, for nodes that accept requests in frames. */
+    /** The connections to the nodes that support Coracle's framed protocol, by address. */
     private final Map<String, OutgoingCallStream> streams = new ConcurrentHashMap<>();
 
     private final UnaryCalls unaryCalls;
@@ -84,10 +84,11 @@ public final class CallClient {
     }
 
     /**
-     * Sends a {@link CallRequest}. The future fails with a {@link CallException}, at the timeout at the latest.
+     * Sends a {@link CallRequest}. The future completes within the timeout, and reports any failure as a
+     * {@link CallException}.
      *
-     * @param from the id of the member that asks, or 0 for none
-     * @param inBundle whether the request may wait briefly to share a bundle with others
+     * @param from the ID of the calling member, or 0 if there is none
+     * @param inBundle whether the request may wait briefly, so that it can be sent in one batch with others
      */
     public CompletableFuture<byte[]> call(
             long from, long clusterId, String address, int kind, byte[] request, Duration timeout, boolean inBundle) {
@@ -211,7 +212,7 @@ public final class CallClient {
         threads.completesBundlesInline = true;
     }
 
-    /** Whether requests to an address are sent in frames. */
+    /** Returns whether requests to an address use the framed protocol. */
     public boolean usesFrames(String address) {
         OutgoingCallStream stream = streams.get(address);
         return stream != null && stream.isOpen();

@@ -17,8 +17,8 @@ final class AcceptedSocket {
     final SocketChannel raw;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    // attach() writes "owner" and then reads "aborted", and abort() does the reverse. If they race, at least one of
-    // them therefore closes the channel.
+    // attach() writes "owner" and then reads "aborted", while abort() writes "aborted" and then reads "owner". If they
+    // race, at least one of them sees the other's write and closes the channel.
     private volatile @Nullable Channel owner;
     private volatile boolean aborted;
 

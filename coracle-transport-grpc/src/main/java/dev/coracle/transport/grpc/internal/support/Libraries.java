@@ -20,26 +20,26 @@ import org.jspecify.annotations.Nullable;
 public final class Libraries {
     private static final long TIMEOUT_SECONDS = 30;
 
-    // Whether the libraries have been verified for client use, and for server use. Guarded by the class's lock. The
-    // server check includes the client check.
+    // Whether the libraries have been verified for client use (canCall) and for server use (canServe). Verifying server
+    // use also verifies client use. Guarded by the class's lock.
     private static boolean canCall;
     private static boolean canServe;
 
     private Libraries() {}
 
     /**
-     * Called before gRPC is used.
+     * Verifies that the gRPC and Netty libraries work together. Call this before using gRPC.
      *
      * @param serving whether a port will be opened
-     * @throws IllegalStateException if the libraries do not work together, with their versions and the remedy
+     * @throws IllegalStateException if they do not; the message gives their versions and the remedy
      */
     public static synchronized void prepare(boolean serving) {
         if (serving ? canServe : canCall) {
             return;
         }
         Throwable failure = check(serving);
-        // Throw if the test call failed with a LinkageError. A LinkageError on the server side reaches the client as an
-        // ordinary failure, so also throw for any failure if the libraries' versions do not match. Ignore all remaining
+        // Throw if the test call failed with a LinkageError. If the libraries' versions do not match, throw for any
+        // failure, because a LinkageError on the server reaches the client as an ordinary failure. Ignore all other
         // failures, because the application's interceptors may simply have rejected the test call.
         if (failure != null
                 && (linkageErrorIn(failure) != null || LibraryVersions.find().isMixed())) {

@@ -39,8 +39,8 @@ public record CallPart(
     public static final int FRAME_BYTES = 48 << 10;
 
     /**
-     * The code of a part that carries a {@link Bundle} (a batch of requests). The responses to those requests have
-     * consecutive numbers, starting with the part's own number.
+     * The {@code code} of a part that carries a {@link Bundle} (a batch of requests). The responses to those requests
+     * are numbered consecutively, starting with this part's {@code number}.
      */
     public static final int BUNDLE = 1;
 

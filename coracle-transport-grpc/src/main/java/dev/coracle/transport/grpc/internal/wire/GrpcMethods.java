@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * bytes themselves, so that a malformed message gets an error reply instead of being logged by gRPC.
  */
 public final class GrpcMethods {
-    /** The name of the service between Coracle nodes. */
+    /** The name of the gRPC service through which Coracle nodes communicate. */
     public static final String PEER_SERVICE = "coracle.Peer";
 
     /**
