@@ -28,10 +28,12 @@ import org.jspecify.annotations.Nullable;
  * application. Like a {@link RaftClient}, it finds the leader automatically and never switches to a different cluster.
  * This class is thread-safe.
  *
- * <p>Futures complete within {@link Builder#requestTimeout}, or when the client is closed. The exceptions are
- * {@link #snapshot}, which may take up to an hour, and {@link #verify}, which has its own timeout. Callbacks never run
- * on network threads. At most 1,024 requests for members, status, snapshots, verifications and backups may be in
- * flight; further requests fail immediately.
+ * <p>Each returned future completes within {@link Builder#requestTimeout}, and at the latest when the client is closed.
+ * Two methods can take longer: {@link #snapshot} may take up to an hour, and {@link #verify} has its own timeout.
+ * Callbacks never run on network threads.
+ *
+ * <p>At most 1,024 requests for the member list, status, snapshots, verifications and backups may be in flight. Further
+ * requests fail immediately.
  */
 public final class ClusterClient implements AutoCloseable {
     private static final long MAX_PENDING_BYTES = 1 << 20;

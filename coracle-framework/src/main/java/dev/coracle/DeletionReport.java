@@ -38,8 +38,8 @@ public final class DeletionReport {
 
     /**
      * Returns the deleted groups for which {@link #dropped} may be incomplete, as a map from group name to reason.
-     * Either the group did not respond, or messages that it had sent were rejected and were still on their way back to
-     * it.
+     * There are two possible reasons: the group did not respond, or rejected messages were still being returned to the
+     * group when it was deleted.
      */
     public Map<String, String> problems() {
         return problems;

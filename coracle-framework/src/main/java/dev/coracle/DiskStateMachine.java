@@ -119,8 +119,8 @@ public interface DiskStateMachine<C, R extends @Nullable Object> extends StateMa
     }
 
     /**
-     * Thrown by the default implementations of {@link #snapshot} and {@link #restore}. A wrapper around a disk state
-     * machine must propagate this exception.
+     * Thrown by the default implementations of {@link #snapshot} and {@link #restore}. A class that delegates to
+     * another {@code DiskStateMachine} must not catch this exception.
      */
     final class NotImplementedException extends UnsupportedOperationException {
         private static final long serialVersionUID = 1L;

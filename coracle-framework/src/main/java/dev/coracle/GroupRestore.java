@@ -124,8 +124,8 @@ public final class GroupRestore {
     }
 
     /**
-     * Returns a request that restores a single group or shard as a copy under a new name. Outgoing messages that were
-     * still undelivered in the backup are not sent by the copy.
+     * Returns a request that restores a single group or shard as a copy under a new name. If the backup contains
+     * undelivered outgoing messages, the copy does not send them.
      */
     public GroupRestore as(String newName) {
         return new GroupRestore(

@@ -167,8 +167,8 @@ public record MemberReport(
     }
 
     /**
-     * Creates a report with no heap, session, usage or group data, whose {@link #formatLevel} is derived from
-     * {@code level}.
+     * Creates a report without heap, session, usage or group data. The report's {@link #formatLevel} is derived from
+     * the legacy version number {@code level}.
      */
     public MemberReport(
             Member member,

@@ -23,8 +23,8 @@ public record StopReason(Kind kind, String text, @Nullable Throwable cause) {
          */
         REMOVED,
         /**
-         * The member's disk or state machine failed, an invariant was violated, or the other members know its ID with a
-         * different data directory.
+         * The member's disk or state machine failed, an invariant was violated, or the cluster has recorded a different
+         * data directory for this member's ID.
          */
         FAILED
     }

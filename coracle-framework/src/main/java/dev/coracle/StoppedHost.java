@@ -100,9 +100,9 @@ public final class StoppedHost implements AutoCloseable {
         }
 
         /**
-         * Returns a source that tells the listener the last event that each restored group had emitted before the
-         * backup. Only groups that use events, messages or timers are reported. The listener is called before
-         * {@code restore} returns.
+         * Returns a copy of this source with a listener. For each restored group, the listener receives the last event
+         * that the group emitted before the backup. Only groups that use events, messages or timers are reported. The
+         * listener is called before {@code restore} returns.
          */
         public Source onLastEvent(Consumer<LastEvent> listener) {
             Objects.requireNonNull(listener, "listener");
@@ -229,8 +229,8 @@ public final class StoppedHost implements AutoCloseable {
      * method if the groups do not fit on one host: start all hosts, and then restore the groups with
      * {@link HostClient#restore}.
      *
-     * <p>Until a group has been restored, requests to it are refused, and hosts that declare it do not create it as an
-     * empty group. Clients of the old cluster switch to the new cluster.
+     * <p>Requests to a group are refused until the group has been restored. Hosts that declare the group do not create
+     * an empty one in the meantime. Clients of the old cluster switch to the new cluster.
      */
     public static void restoreWithoutGroups(Path dataDirectory, InputStream backup)
             throws StartException, IOException, StorageException {

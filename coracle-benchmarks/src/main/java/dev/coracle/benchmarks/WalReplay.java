@@ -29,8 +29,8 @@ import java.util.zip.CRC32C;
  */
 final class WalReplay {
     /**
-     * The number of full segments in the log. They are followed by a last segment that is only nearly full, so that the
-     * replay also reads the unused space after the last record.
+     * The number of full segments in the log that the benchmark replays. One partly filled segment follows them, so
+     * that the replay also covers the unused space at the end of a log.
      */
     private static final int FULL_SEGMENTS = 3;
 

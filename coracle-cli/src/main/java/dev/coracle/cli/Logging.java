@@ -55,8 +55,8 @@ final class Logging {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
 
-        // gRPC uses java.util.logging, which applies its own levels before forwarding a record. Keep them in sync with
-        // Logback's.
+        // Copy Logback's levels to java.util.logging, which gRPC uses. That library filters records by its own levels
+        // before it forwards them to Logback.
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
         LevelChangePropagator levelsOfTheJdk = new LevelChangePropagator();

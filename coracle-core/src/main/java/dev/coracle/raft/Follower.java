@@ -119,9 +119,9 @@ final class Follower extends Role {
     }
 
     /**
-     * Rejects an append, with a hint that lets the leader skip entries that cannot match. The hint is the last local
-     * entry whose term is at most the leader's term at the rejected index. Later entries have a higher term, and so
-     * cannot be in the leader's log.
+     * Rejects an append, and sends a hint that tells the leader where to retry. The hint is this follower's last entry
+     * whose term is at most the append's {@code logTerm} (Raft's prevLogTerm), searching backward from the rejected
+     * index. The entries that the search skips have higher terms, so they cannot match the leader's.
      */
     private void reject(Message.Append message) {
         RaftLog raftLog = server.raftLog;
@@ -222,8 +222,8 @@ final class Follower extends Role {
     @Override
     RequestOutcome forgetLeader() {
         if (server.config.readOnlyOption == ReadOnlyOption.LEASE_BASED) {
-            // Do not forget the leader, because this follower could then vote for another server. Lease-based reads are
-            // safe only if followers cast no such vote during the lease.
+            // Refuse to forget the leader. A follower without a leader would vote for another server, and lease-based
+            // reads are safe only if no follower does that during the leader's lease.
             server.log.error("ignoring MsgForgetLeader due to ReadOnlyLeaseBased");
             return RequestOutcome.LEASE;
         }

@@ -84,8 +84,9 @@ public interface Entity<S> extends EntityView<S> {
     }
 
     /**
-     * Cancels this entity's task with the given name, so that no command of that task runs any more. An attempt that has
-     * already begun may still succeed in the other system. Does nothing if there is no such task.
+     * Cancels this entity's task with the given name, so that the task's outcome is never applied to this entity. An
+     * attempt that has already begun may still have external effects, such as a payment. Does nothing if there is no
+     * such task.
      */
     default void cancelTask(String name) {
         throw new UnsupportedOperationException("cancelTask");

@@ -54,9 +54,10 @@ public final class EntityTransfer {
     }
 
     /**
-     * Lets all entity types of the cluster run commands again.
+     * Unfreezes all entity types of the cluster, so that they run commands again.
      *
-     * @param force whether to unfreeze even if a type was exported during the freeze, or if an import is missing
+     * @param force whether to unfreeze even if a type was exported during the freeze, or if some types that were frozen
+     *     together have not been imported yet
      */
     public void unfreeze(boolean force) throws IOException {
         freezer.unfreeze(force);
@@ -85,7 +86,7 @@ public final class EntityTransfer {
         return new EntityImporter(ExportImportRequestSender.of(client, type), in, newId()).run(allowUnfrozen, progress);
     }
 
-    /** Returns a negative random number, which is never 0 and always has the same encoded length. */
+    /** Returns a random ID. It is negative, so that it is never 0 and always has the same encoded length. */
     private static long newId() {
         return Long.MIN_VALUE + (new SecureRandom().nextLong() >>> 2);
     }

@@ -54,8 +54,8 @@ public final class Returned {
     }
 
     /**
-     * Decodes and returns the message's command if the message was sent to the given recipient or one of its shards.
-     * Otherwise returns an empty optional.
+     * Returns the decoded command of this message, provided that the message was addressed to {@code expected} or one
+     * of its shards. Otherwise returns an empty optional.
      */
     public <C> Optional<C> commandFor(Recipient<C> expected) {
         return expected.name().equals(recipient)

@@ -59,7 +59,10 @@ public final class RaftHostExtension
     private final TemporaryDirectory files = new TemporaryDirectory();
     private volatile Consumer<RaftHostBuilder> settings;
 
-    /** The number of running test classes and methods that use the hosts. The hosts run while this is positive. */
+    /**
+     * The number of test classes and test methods that are currently using this extension. The hosts run while this
+     * count is positive.
+     */
     private int users;
 
     private RaftHostExtension(Consumer<RaftHostBuilder> settings) {

@@ -244,7 +244,7 @@ public final class StatusPage {
      *     Use {@link #answer}.
      */
     @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // Callers should pass all headers to answer(), not copy this body.
+    @SuppressWarnings("InlineMeSuggester") // Do not inline: callers must pass all headers to answer().
     public CompletableFuture<Response> post(String path, @Nullable String fetchSite) {
         return answer("POST", path, name -> name.equals("Sec-Fetch-Site") ? fetchSite : null);
     }

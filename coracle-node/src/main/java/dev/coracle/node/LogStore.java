@@ -22,7 +22,8 @@ public interface LogStore extends AutoCloseable {
      * @param hardState the last stored hard state, or an empty hard state if there is none
      * @param snapshot the metadata of the newest committed snapshot whose data exists, or empty metadata if there is
      *     none
-     * @param terms the term and index of the snapshot, followed by those of the first entry of each later term
+     * @param terms where each term begins: first the snapshot's term and index, and then the term and index of the
+     *     first entry in each later term
      * @param lastIndex the index of the last entry, or the snapshot's index if no entry follows the snapshot
      */
     record Recovered(HardState hardState, SnapshotMetadata snapshot, List<EntryId> terms, long lastIndex) {}
@@ -59,8 +60,8 @@ public interface LogStore extends AutoCloseable {
     List<Entry> read(long group, long low, long high, long maxSize) throws StorageException;
 
     /**
-     * Returns the first index of the longest range of entries that ends at {@code high} (exclusive) and occupies at
-     * most about {@code bytes} bytes on disk. The result is never less than {@code low}. Any thread may call this.
+     * Returns the lowest index such that the entries from that index up to {@code high} (exclusive) fit into roughly
+     * {@code bytes} bytes on disk. The result is never less than {@code low}. Any thread may call this.
      */
     long lowestWithin(long group, long low, long high, long bytes);
 
@@ -167,9 +168,9 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
-     * Returns a counter that increases whenever the store makes progress in freeing disk space while {@link #makeRoom}
-     * is refusing writes. While the counter increases, the node delays reporting the disk as hung. Any thread may call
-     * this, and it must not block.
+     * Returns a progress counter for freeing disk space. The store increments it while {@link #makeRoom} returns false
+     * but cleanup is advancing. As long as the counter keeps increasing, the node delays reporting the disk as hung.
+     * Any thread may call this, and it must not block.
      */
     default long progressTowardsRoom() {
         return 0;

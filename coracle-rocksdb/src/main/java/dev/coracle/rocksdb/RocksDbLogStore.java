@@ -336,8 +336,8 @@ public final class RocksDbLogStore implements LogStore {
     }
 
     /**
-     * If a snapshot from the leader was recorded but never committed, discards it, and restores the log entries that it
-     * would have replaced.
+     * Rolls back the installation of a snapshot from the leader if that snapshot was never committed. The log entries
+     * that the snapshot would have replaced become current again.
      */
     private void resumeInterrupted(Group group) throws RocksDBException {
         if (group.interrupted != null) {

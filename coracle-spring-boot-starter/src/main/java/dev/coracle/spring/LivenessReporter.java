@@ -40,9 +40,9 @@ final class LivenessReporter
     }
 
     /**
-     * Creates a reporter, after making sure that the {@code ApplicationAvailability} bean exists. Spring calls event
-     * listeners in creation order, so this order lets the reporter override the liveness state that the availability
-     * bean has recorded.
+     * Creates the {@code ApplicationAvailability} bean if necessary, and then the reporter. Spring calls event
+     * listeners in creation order. The reporter therefore runs second, and can override the liveness state that the
+     * availability bean has recorded.
      */
     static LivenessReporter after(
             ObjectProvider<ApplicationAvailability> availability,

@@ -64,8 +64,8 @@ class StoreActuatorAutoConfiguration {
     }
 
     /**
-     * Configures the Actuator endpoint for the store's status page, if the application exposes it. If the application
-     * also runs its own Raft member, that member's endpoint serves the store's page instead.
+     * Configures the Actuator endpoint for the store's status page, if the application exposes that endpoint. If the
+     * application also runs a Raft member besides the store, that member's endpoint serves the store's page instead.
      */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication

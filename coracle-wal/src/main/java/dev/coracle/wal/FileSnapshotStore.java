@@ -191,9 +191,9 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
 
     /**
-     * Renames a synced temporary file to its final name, and syncs the directory. If that sync fails, the rename is
-     * undone unless it replaced an existing snapshot. Otherwise a snapshot that was reported as failed would remain in
-     * the store.
+     * Renames a synced temporary file to its final name, and syncs the directory. If the sync fails, the rename is
+     * undone, so that a failed snapshot does not remain in the store. A rename that replaced an existing snapshot is
+     * not undone.
      */
     private synchronized void publish(Path temporary, Path path) throws IOException {
         boolean replaces = disk.exists(path);

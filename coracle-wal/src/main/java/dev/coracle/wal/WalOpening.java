@@ -80,8 +80,8 @@ final class WalOpening {
         if (tail != null) {
             cutTail(disk, last, tail);
         }
-        // Write the data after the last known sync again, so that the following sync really stores it. The data may
-        // exist only in the page cache, and an earlier failed sync may have marked those pages as clean.
+        // Rewrite all data that follows the last known sync position, so that the next sync really stores it. The data
+        // may exist only in the page cache, where an earlier failed sync may have marked its pages as clean.
         rewrite(last.file(), own != null && own.segment().equals(last.name()) ? own.offset() : 0, records.end());
         last.file().sync();
         disk.syncDirectory(directory);
@@ -125,8 +125,8 @@ final class WalOpening {
             file.sync();
         }
         disk.syncDirectory(SegmentDirectory.parentOf(copy));
-        // If the file extends past the torn tail, overwrite the tail with zeros instead of truncating, to keep the
-        // preallocated space.
+        // Remove the torn (partly written) tail. If preallocated space follows it, overwrite the tail with zeros,
+        // because truncating would lose that space.
         if (end <= last.file().size() - SegmentReader.LENGTH_BYTES) {
             SegmentDirectory.fillWithZeros(last.file(), tail.offset(), end);
         } else {

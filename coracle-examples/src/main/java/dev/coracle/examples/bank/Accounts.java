@@ -140,8 +140,8 @@ public final class Accounts
     }
 
     /**
-     * Changes an account's balance, and publishes an event for the change. If the command is refused, the events,
-     * messages and timers that it has already created are discarded too.
+     * Changes an account's balance, and publishes an event for the change. Refuses the command if the balance would
+     * become negative.
      */
     private long book(String name, Account before, long cents, Effects<Request> effects) {
         Account after = new Account(before.cents + cents, before.bookings + 1);

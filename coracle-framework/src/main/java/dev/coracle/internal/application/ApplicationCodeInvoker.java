@@ -44,7 +44,7 @@ public final class ApplicationCodeInvoker {
             return thrown;
         }
 
-        /** Logs the failure, with its stack trace if that can be printed. */
+        /** Logs {@code text} and the wrapped throwable, with a stack trace if possible. */
         public void log(String text) {
             try {
                 LOG.error(text, thrown);

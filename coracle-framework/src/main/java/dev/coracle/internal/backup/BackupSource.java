@@ -15,7 +15,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Starts a backup of a running member: takes a snapshot of everything acknowledged so far, and opens it. */
+/**
+ * Provides the data for a backup of a running member. It takes a snapshot that covers all acknowledged commands, and
+ * opens the snapshot for reading.
+ */
 public final class BackupSource implements AutoCloseable {
     public static final String NO_BACKUPS = "a cluster of raft-rs's dialect has no backups";
 

@@ -59,7 +59,9 @@ import java.util.function.Consumer;
 public final class HostBackupRestorer {
     private static final long GROUP = 0;
 
-    /** An upper bound on the log's overhead per entry, including a hard state and a snapshot record. */
+    /**
+     * The extra disk space requested for each log write, to cover record headers, a hard state and a snapshot record.
+     */
     private static final int SLACK_BYTES = 1 << 10;
 
     private final World world;
@@ -177,9 +179,8 @@ public final class HostBackupRestorer {
     }
 
     /**
-     * Writes a host's data directory like {@link #run}, but does not restore the groups' data. It only validates the
-     * groups' backups and reserves the groups' names, so that the groups can later be restored into the running
-     * cluster.
+     * Writes a host's data directory like {@link #run}, but without the groups' data. The backups are only validated.
+     * The groups' names are reserved, so that the groups can later be restored into the running cluster.
      */
     public void runWithoutGroups(Path path) throws IOException, StartException, StorageException {
         requireGroups();

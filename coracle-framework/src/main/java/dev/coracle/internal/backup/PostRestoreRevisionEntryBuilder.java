@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the log entry that keeps a key-value store's revision numbers small after a restore. The caller must first
- * pass the store's snapshot and entries through this object.
+ * let this object inspect the store's snapshot and log entries.
  *
- * <p>When a store finds itself in a new cluster, its leader normally proposes a {@code Begin} command, which raises the
- * revision to 1,000 times the entry's timestamp in milliseconds. This class writes that command in advance, with a
- * timestamp of one hundredth of the current time, so the revision rises much less. Every version of the store applies
- * the command in the same way.
+ * <p>After a restore, the store's leader normally proposes a {@code Begin} command. That command raises the revision to
+ * the entry's timestamp in milliseconds, multiplied by 1,000. This class writes the command in advance, with the
+ * current time divided by 100 as its timestamp, so that the revision rises much less. Every version of the store
+ * applies the command in the same way.
  *
  * <p>The restore tools run without the store's classes. This class therefore duplicates two of the store's formats,
  * which never change: the {@code Begin} command and the start of a snapshot.
@@ -54,19 +54,17 @@ public final class PostRestoreRevisionEntryBuilder {
     private boolean otherApplication;
 
     /**
-     * The cluster ID and oldest revision that were read from the snapshot, with the cluster ID encoded as a
-     * {@code Begin} command. Null if the snapshot has no cluster ID.
+     * The store's cluster ID and oldest revision, as read from the snapshot. Null if the snapshot has no cluster ID.
      */
     private @Nullable Binding ofSnapshot;
 
     private final List<Binding> ofLog = new ArrayList<>();
 
     /**
-     * Describes how a store was assigned to a cluster.
+     * Records that a {@code Begin} command assigned the key-value store to a cluster.
      *
-     * @param command the encoded {@code Begin} command, which contains the cluster's ID
-     * @param revision the lowest revision that the store has after the command, if the store previously belonged to a
-     *     different cluster
+     * @param command the encoded command, which contains the cluster's ID
+     * @param revision the minimum to which the command raises the store's revision when the store changes clusters
      */
     private record Binding(ByteBuffer command, long revision) {}
 
@@ -80,8 +78,8 @@ public final class PostRestoreRevisionEntryBuilder {
     }
 
     /**
-     * Returns a new limiter if the hosted group is a key-value store and the restore should keep its revision numbers
-     * small. Returns null otherwise.
+     * Returns a new builder if the group is a key-value store and {@code revisions} is {@code SMALL}. Returns null
+     * otherwise.
      */
     public static @Nullable PostRestoreRevisionEntryBuilder ifWanted(
             StoreRevisions revisions, ImmutableGroupProperties traits) {
@@ -91,8 +89,8 @@ public final class PostRestoreRevisionEntryBuilder {
     }
 
     /**
-     * Throws if the restore should keep a key-value store's revision numbers small, but none of the groups is such a
-     * store.
+     * Throws if {@code revisions} is {@code SMALL} but no group is a key-value store, since that option applies only to
+     * stores.
      */
     public static void requireStore(StoreRevisions revisions, Collection<GroupDeclaration> groups)
             throws StartException {
@@ -111,14 +109,17 @@ public final class PostRestoreRevisionEntryBuilder {
         }
     }
 
-    /** Returns a wrapper that inspects the start of a snapshot, and then passes the whole snapshot to {@code next}. */
+    /**
+     * Returns a snapshot consumer that reads the store's cluster ID and oldest revision, and then passes the whole
+     * snapshot to {@code next}.
+     */
     public RestoredLogSummary.Snapshots beforeSnapshot(RestoredLogSummary.Snapshots next) {
         return (metadata, head, rest) -> {
             InputStream buffered = new BufferedInputStream(rest);
             buffered.mark(Integer.MAX_VALUE);
             read(head, new DataInputStream(buffered));
             buffered.reset();
-            // Drop the mark. Otherwise the buffer would grow to hold the whole snapshot.
+            // Clear the mark's read limit, so that the stream does not buffer the whole snapshot.
             buffered.mark(0);
             next.write(metadata, head, buffered);
         };

@@ -18,8 +18,9 @@ public enum RestoreStep {
      */
     PLAN,
     /**
-     * Starts the upload of a group's snapshot. In each upload step, from this one to {@link #END_LOG}, the request
-     * carries the key that identifies the uploaded log, and a sequence number that starts at 0 for each log.
+     * Starts the upload of a group's snapshot. The requests of this step and the following ones, up to
+     * {@link #END_LOG}, carry a key that identifies the upload. They also carry a sequence number, which starts at 0
+     * for each upload.
      */
     BEGIN_SNAPSHOT,
     SNAPSHOT_DATA,
@@ -27,7 +28,10 @@ public enum RestoreStep {
     ENTRIES,
     /** Ends the upload of a log, and makes the log durable. */
     END_LOG,
-    /** Postpones the expiry of the uploaded logs with the given keys, and fails if one has already been discarded. */
+    /**
+     * Asks a host to keep the uploaded logs with the given keys for longer. Fails if the host has already discarded one
+     * of them.
+     */
     RENEW,
     /** Discards the uploaded logs with the given keys. */
     ABORT,
@@ -46,8 +50,8 @@ public enum RestoreStep {
     /**
      * A client's request to restore groups from a backup.
      *
-     * @param declarations the declarations of the groups to restore. The type name is the only part of a declaration's
-     *     {@code traits} that is used
+     * @param declarations the declarations of the groups to restore. Of each declaration's {@code traits}, only the
+     *     type name is used
      * @param replaces whether existing groups with the same names are overwritten
      */
     public record Request(List<GroupDeclaration> declarations, List<String> groups, boolean replaces) {

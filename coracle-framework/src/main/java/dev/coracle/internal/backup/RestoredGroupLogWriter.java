@@ -39,14 +39,15 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
 
     /**
      * The amount added to the old cluster's last known term, in case that cluster held further elections. The margin is
-     * small so that terms do not run far ahead of the time in milliseconds. A later restore may not know the latest
-     * term, and then relies on the time being greater.
+     * small because a later restore may use the time in milliseconds as its first term, which must exceed all earlier
+     * terms.
      */
     private static final long TERM_MARGIN = 100;
 
     /**
-     * Returns the first term of a restored or recovered cluster, which is at least the current time in milliseconds.
-     * This exceeds any unknown terms of the old cluster, which cannot have held an election every millisecond.
+     * Returns the first term of a restored or recovered cluster. The term is at least the current time in milliseconds.
+     * It therefore exceeds even unknown terms of the old cluster, because terms grow more slowly than one per
+     * millisecond.
      */
     public static long firstTerm(long knownTerm, long nowMillis) {
         return Math.max(knownTerm + TERM_MARGIN, nowMillis);
@@ -79,8 +80,8 @@ public record RestoredGroupLogWriter(long id, GroupBackupFormat.EntrySink log) {
     }
 
     /**
-     * Returns a member table that lists only this replica, and no removed members. The restored cluster reuses the IDs
-     * of old members, and could never add an ID that was still listed as removed.
+     * Returns a member table in which this replica is the only member. The list of removed members is cleared, because
+     * the restored cluster reuses old member IDs and a removed ID cannot be added again.
      */
     private MemberTable alone(MemberTable old) {
         MemberTable empty = new MemberTable(MemberIds.byId(), MemberIds.sorted(List.of()), 1, old.required());

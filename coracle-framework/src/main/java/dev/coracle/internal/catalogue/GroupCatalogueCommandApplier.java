@@ -76,8 +76,8 @@ final class GroupCatalogueCommandApplier {
     }
 
     /**
-     * Removes a new group's name from the catalogue's list of deleted groups. That list covers only groups that the
-     * application had declared. Returns true if the name was not on the list.
+     * Removes a new group's name from the catalogue's list of declared groups that have been deleted. Returns true if
+     * the name was not on that list.
      */
     private boolean takeName(GroupDeclaration declared) {
         boolean isNew = !deletions.declared().contains(declared.name());
@@ -227,8 +227,9 @@ final class GroupCatalogueCommandApplier {
     }
 
     /**
-     * Returns a copy of a group's row with a replica on each of the {@code wanted} hosts. Replicas on other hosts are
-     * marked as leaving the group. Replicas whose keys are in {@code forgottenKeys} have already left, and are omitted.
+     * Returns a copy of a group's metadata with a replica on each of the {@code wanted} hosts. Replicas on other hosts
+     * are marked for removal. {@code forgottenKeys} identifies the replicas that have already left the group, which are
+     * omitted.
      */
     private GroupMetadata placed(
             GroupMetadata row, List<Long> wanted, Set<Long> forgottenKeys, @Nullable ReplicaAssignment assignment) {

@@ -15,14 +15,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalogue of groups as of one log entry of the root group. Immutable, and equal on all hosts at the same index.
+ * The catalogue of all Raft groups and their replicas, as of one log index of the root group, which replicates it.
+ * Immutable, and equal on all hosts at the same index.
  *
  * @param hosts the IDs of the root group's voters, in ascending order
  * @param groups the groups by name
- * @param shards the number of shards in each shard set, which is listed only together with all its groups; the map is
- *     never modified
+ * @param shards the number of shards in each shard set. A set is listed only while all its shards are in
+ *     {@code groups}. The map is never modified
  * @param nextGroup the next group ID, which is higher than any used so far
- * @param nextKey the next replica key, which is higher than any used so far
+ * @param nextKey the next key for a replica's data in a host's shared log, which is higher than any used so far
  * @param paused whether an operator has paused the planning of replica moves
  */
 public record GroupCatalogueState(

@@ -6,12 +6,12 @@ import dev.coracle.internal.bytes.ByteWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes how one group starts over from a single replica after a restore or recovery. An existing group keeps its
- * ID, and its other replicas are dropped.
+ * Describes how a group restarts from a single replica after a restore or recovery. If the group already exists, it
+ * keeps its group ID, and its other replicas are dropped.
  *
  * @param replaced the cluster ID of the existing group with this name, or 0 if there is none
- * @param memberId the replica's member ID. To make it unique, its upper 32 bits must exceed the number of replicas that
- *     were ever added to the group.
+ * @param memberId the replica's member ID. Its upper 32 bits are a sequence number, which must exceed the number of
+ *     replicas ever added to the group so that the ID is unique.
  * @param replicas the number of replicas that the group should get, or 0 for one on every voting host
  */
 public record GroupRestorePlan(

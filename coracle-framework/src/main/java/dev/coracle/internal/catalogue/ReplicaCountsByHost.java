@@ -31,8 +31,8 @@ public record ReplicaCountsByHost(
     }
 
     /**
-     * Adds the given rows to the counts, or subtracts them if {@code sign} is -1. Returns the change in the number of
-     * groups that run on only some of the hosts.
+     * Adds the given groups' replicas and leaders to the counts, or subtracts them if {@code sign} is -1. Returns the
+     * amount by which {@code assigned} must change.
      */
     private int count(List<GroupMetadata> rows, int sign) {
         int difference = 0;

@@ -137,8 +137,8 @@ final class ClientGroupLocator extends GroupLeaderHostLocator implements GroupLo
 
     @Override
     public GroupLocationResolver.Lookup beginLookup() {
-        // Remember which requests are waiting before the lookup starts. If the lookup fails, only these requests may be
-        // failed. The failure may already be out of date for a request that arrives later.
+        // Note which requests are already waiting. If the lookup fails, fail only those requests, because a new lookup
+        // may succeed for a request that arrives later.
         List<RetryingRequest<?>> waiting = parked.list();
         return new GroupLocationResolver.Lookup() {
             @Override

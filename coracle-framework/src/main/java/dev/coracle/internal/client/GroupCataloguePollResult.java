@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * The result of asking each host for its local copy of the catalogue of groups. Unlike a normal read of the catalogue,
  * this works without a quorum.
  *
- * @param latest the most recent copy, or null if no host returned one. It is also null if none of the groups can run
- *     without a majority of the hosts, because the copy is then of no use
+ * @param latest the most recent copy, or null if no host returned one. Also null if every group needs a majority of the
+ *     hosts, because the copy would then not help to reach any group without a quorum
  * @param majorityRuns whether enough hosts responded to elect a leader
  */
 record GroupCataloguePollResult(@Nullable GroupCatalogueState latest, boolean majorityRuns) {

@@ -269,9 +269,9 @@ public final class GroupRouteCache {
 
     /** Closes the route to the root group, and fails the pending requests of all groups. */
     public void close() {
-        // Take strong references to all routes first. An evicted route with pending requests may be strongly reachable
-        // only through the timer of the root group's route. Once that route is closed, the evicted route could be
-        // garbage-collected with its requests still pending.
+        // Take strong references to all routes before closing the root group's route. Its timer may hold the last
+        // strong reference to a route that was evicted from the cache. That route could otherwise be garbage-collected
+        // before its pending requests are failed.
         List<RemoteRequestRouter> earlier = routes();
         root.close();
         timer.close();

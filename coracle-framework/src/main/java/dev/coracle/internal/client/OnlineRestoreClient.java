@@ -186,9 +186,9 @@ public final class OnlineRestoreClient {
         } catch (EOFException e) {
             throw e;
         } catch (IOException e) {
-            // Ignore the two possible causes. Corrupt data in a skipped group does not matter, because the restored
-            // groups have their own checksums. A failed request to keep the uploaded data from expiring is repeated
-            // later.
+            // Ignore the error, which has two possible causes. Either a skipped group is corrupt, which does not affect
+            // the restored groups, or a request to keep the uploaded data from expiring has failed, and will be
+            // retried.
         }
     }
 

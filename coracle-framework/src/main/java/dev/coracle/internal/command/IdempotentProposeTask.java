@@ -27,7 +27,7 @@ public final class IdempotentProposeTask<R extends @Nullable Object> extends Rep
 
     @Override
     public boolean isIdempotent() {
-        return true; // Retrying is safe, because duplicates have the same idempotency key.
+        return true; // Safe: the idempotency key deduplicates retries.
     }
 
     @Override

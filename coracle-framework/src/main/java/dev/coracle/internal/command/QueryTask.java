@@ -24,8 +24,8 @@ public record QueryTask<R extends @Nullable Object>(
         byte[] query, Codec<R> results, @Nullable QueryRunner<?, R> runner, boolean mayWait)
         implements StateMachineRequest<R> {
     /**
-     * Returns a non-retryable refusal for a query that has hung or crashed a member, and would do the same to the next
-     * leader.
+     * Returns the failure for a query that has hung or crashed a member. The failure is not retryable, because the
+     * query would harm the next leader too.
      */
     public static Failure notRepeated(String harm) {
         return ReplyCallbackFactory.failure(

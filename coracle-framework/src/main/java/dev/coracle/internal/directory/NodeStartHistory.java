@@ -10,17 +10,18 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The IDs of the most recent starts of the node in a data directory. Other members use these IDs to detect that a node
- * runs from a copy of its directory, because a copy lacks the starts that happened after it was made. The upper 32 bits
- * of a start ID are a counter with an arbitrary initial value, and the lower 32 bits are random.
+ * The IDs of a node's most recent starts, as recorded in its data directory. Other members use these IDs to detect a
+ * node that runs from a copy of the directory, because the copy lacks all later starts. The upper 32 bits of a start ID
+ * are a counter with an arbitrary initial value, and the lower 32 bits are random.
  *
  * <p>The history is stored in the file {@code starts}, which is overwritten in place so that a start needs no free disk
  * space. The file has three slots, each of which can hold the whole history. Writes alternate between the first two
- * slots, which are the only ones that older versions know. Because a crash can corrupt the disk block that these two
- * share, each synced write is repeated in the third slot, which is in the next block.
+ * slots, which are the only ones that older versions know. These two slots share a disk block, so a crash could corrupt
+ * both. Each synced write is therefore repeated in the third slot, which is in the next block.
  *
  * @param generation the number of writes so far. The slot with the highest generation is the current one
- * @param admitted the number of IDs up to and including the last start that another member is known to have accepted
+ * @param admitted the length of the prefix of {@code ids} that ends with the last start that another member is known to
+ *     have accepted
  * @param ids the start IDs, oldest first, and at most {@value #MAX_STARTS}
  */
 public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
@@ -36,9 +37,9 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     private static final int MAX_UNKNOWN = 8;
 
     /**
-     * How far a start ID's counter may be below that of the oldest ID in the history, for the start to count as evicted
-     * from the history. An ID that is further below is assumed to come from a different history. The limit is small
-     * compared with the counter's range, so that the entirely random IDs of older versions rarely count as evicted.
+     * The maximum age of a start that is assumed to have been evicted from the history. The age is the counter of the
+     * history's oldest start minus the counter of that start. An older start is assumed to come from a different
+     * history. The limit is small, so that the fully random IDs of older versions rarely fall within it.
      */
     private static final int MAX_EVICTED_AGE = 1 << 20;
 
@@ -68,9 +69,9 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     }
 
     /**
-     * Returns whether an older version appears to have written the start history last. The evidence is that the file's
-     * third slot is out of date, because older versions do not write that slot. A crash during a write can also cause a
-     * result of true.
+     * Returns whether the start history was probably last written by an older Coracle version. Such versions do not
+     * update the file's third slot, so this method checks whether that slot is outdated. A crash during a write can
+     * cause a false positive.
      */
     static boolean wasLastWrittenByOlderVersion(Disk disk, Path directory) throws IOException {
         long newest = read(disk, directory).generation;
@@ -113,8 +114,8 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
     }
 
     /**
-     * Returns whether the given start may be part of the history {@code ids}. That is the case if the start is in the
-     * list, or is old enough to have been evicted from it.
+     * Returns whether a node with the start history {@code ids} may have had the given start ID. This is true if the ID
+     * is in the list, or is old enough to have been evicted from the list.
      */
     public static boolean mayInclude(List<Long> ids, long start) {
         int age = (int) (ids.get(0) >>> Integer.SIZE) - (int) (start >>> Integer.SIZE);
@@ -128,9 +129,9 @@ public record NodeStartHistory(long generation, int admitted, List<Long> ids) {
         int known = admitted;
         if (updated.size() > MAX_STARTS) {
             boolean manyUnknown = updated.size() - known > MAX_UNKNOWN;
-            // If many starts are not known to have been seen by another member, evict one from the middle of those.
-            // Keep the oldest of them, because another member may have seen one just before this node crashed. If there
-            // are only a few, evict the oldest start of all.
+            // Evict the oldest start, unless many starts are unconfirmed (not known to have been seen by another
+            // member). In that case, evict one from the middle of the unconfirmed starts. The oldest unconfirmed starts
+            // are kept, because another member may have seen one just before this node crashed.
             updated.remove(manyUnknown ? known + MAX_UNKNOWN / 2 : 0);
             known -= manyUnknown ? 0 : 1;
         }

@@ -10,17 +10,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The base class of the futures that members and clients return. It avoids the common fork-join pool, and tracks
- * whether its completion depends on the member's applier thread, in which case {@code apply} must not wait for it.
+ * The base class of the futures that members and clients return. It avoids the common fork-join pool. It also tracks
+ * whether it needs the member's applier thread in order to complete. The state machine's {@code apply} runs on that
+ * thread, so it would deadlock if it waited for such a future.
  *
  * <p>A stage inherits this dependency from the incomplete future that it is derived from. The methods that combine two
  * futures are overridden to inherit the second future's dependency too.
  */
 abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends CompletableFuture<T> {
-    /**
-     * An already completed value for the {@link #need} field. It marks a future that is known to depend on the applier
-     * thread from the time of its creation.
-     */
+    /** The value of {@link #need} for a future that depends on the applier thread from the start. */
     static final CompletableFuture<Boolean> NEEDS_APPLIER = completedFuture(true);
 
     final CallbackDispatcher dispatcher;
@@ -140,9 +138,9 @@ abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends Com
     }
 
     /**
-     * Creates a {@code thenCompose}-style stage. The stage depends on the applier thread if this future does, or if the
-     * future returned by {@code next} does. The second case is detected only after {@code next} has run, at which time
-     * a thread may already be waiting for the stage.
+     * Creates a stage as {@code thenCompose} does. The stage depends on the applier thread if either this future or the
+     * future that {@code next} returns depends on it. The latter is known only once {@code next} has run, and a thread
+     * may already be waiting for the stage by then.
      */
     private <V, U> CompletableFuture<U> composed(
             Function<? super V, ? extends CompletionStage<U>> next,
@@ -158,9 +156,8 @@ abstract class CallbackDispatchingFuture<T extends @Nullable Object> extends Com
     }
 
     /**
-     * Returns the value for the {@link #need} field of a stage that is derived from this future. The result completes
-     * when this future's {@code need} does. The caller may also complete the result itself, which does not affect this
-     * future.
+     * Returns a copy of {@link #need} for a derived stage. The copy completes when the original does. The caller may
+     * also complete the copy, to mark only the derived stage as dependent on the applier thread.
      */
     private CompletableFuture<Boolean> extensibleNeed() {
         if (need == null || isDone()) {

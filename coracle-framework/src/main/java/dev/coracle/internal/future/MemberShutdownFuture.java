@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 public final class MemberShutdownFuture extends RequestPromise<StopReason> {
     public MemberShutdownFuture(CallbackDispatcher dispatcher) {
         super(dispatcher, false);
-        // The JVM links the completion code on first use, which allocates. Do that now, so that a member that runs out
-        // of memory can still report that it stopped.
+        // Complete a dummy future, so that the JVM links the completion code now. Linking allocates memory, which could
+        // fail later when the member must report that it stopped for lack of memory.
         RequestPromise<Boolean> warmUp = dispatcher.newPromise();
         var unused = warmUp.thenAccept(done -> {});
         warmUp.complete(true);
@@ -24,8 +24,8 @@ public final class MemberShutdownFuture extends RequestPromise<StopReason> {
 
     @Override
     void settleAsync() {
-        // Do nothing. The thread that stops the member runs this future's callbacks itself, which keeps the process
-        // alive until they have finished.
+        // Do nothing: the thread that stops the member runs this future's callbacks. That thread keeps the process
+        // alive until the callbacks have finished.
     }
 
     @Override

@@ -61,12 +61,12 @@ record ClusterDiscoveryResponses(Empty self, long ignoredCluster, Map<String, Bo
     }
 
     /**
-     * Returns the addresses through which this process can join the existing cluster. Only the configured addresses and
-     * those in {@code laterPods} are considered. Addresses that were learned from incoming calls are not trusted.
+     * Returns the addresses through which this process can join the existing cluster. Only configured addresses and
+     * {@code laterPods} (the StatefulSet pods after the initial members) are used. Addresses that were learned from
+     * incoming calls are not trusted.
      *
-     * <p>Members that run an older version are returned only if no member with a newer version has responded. Older
-     * members do not report their cluster's ID, so they might belong to a second cluster that was bootstrapped by
-     * mistake.
+     * <p>Members that run an older version are returned only if no newer member has responded. Older members do not
+     * report their cluster's ID, so they might belong to a second cluster that was bootstrapped by mistake.
      */
     List<String> joinAddresses(Collection<String> laterPods) {
         List<String> known = members().keySet().stream()

@@ -21,11 +21,11 @@ import java.nio.file.Path;
 /**
  * A member's snapshot store and log. The log is opened only once the member is allowed to run.
  *
- * @param snapshots the snapshots in the form that the node reads and writes
- * @param streams the same snapshots as self-contained streams, which are sent to other members, received and backed up
+ * @param snapshots the snapshot store that the Raft node reads and writes
+ * @param streams a view of that store in which each snapshot is one self-contained stream, for transfers and backups
  * @param machine writes and restores the state machine's snapshots
- * @param ending a handle that prevents further changes to checkpoints when it is closed. It must be closed before the
- *     data directory is unlocked
+ * @param ending closing this handle prevents further changes to the checkpoint files. Close it before unlocking the
+ *     data directory
  */
 public record MemberLogAndSnapshotStores(
         SnapshotStore snapshots,
@@ -66,8 +66,9 @@ public record MemberLogAndSnapshotStores(
                 diskMachine,
                 () -> {
                     LogStore opened = log.open();
-                    // Delete unused checkpoints only after the log has opened successfully. If opening fails because a
-                    // .snap file is missing, that file's checkpoint must not be deleted as unused.
+                    // Delete unused checkpoints only after the log has opened successfully. A checkpoint also looks
+                    // unused if its .snap file is missing, but then opening the log may fail, and the checkpoint must
+                    // be kept.
                     checkpoints.sweep();
                     return opened;
                 },
@@ -92,7 +93,7 @@ public record MemberLogAndSnapshotStores(
                     SnapshotHeader.read(source.data()).table().member(member);
             return details != null && details.incarnation() == incarnation;
         } catch (IOException | StorageException e) {
-            // The snapshot is corrupt or has no header, so it is unknown which members it lists.
+            // Treat a corrupt or headerless snapshot as one that does not list the member.
             return false;
         }
     }

@@ -489,7 +489,7 @@ public final class GroupMemberAssembler<C, R extends @Nullable Object, S extends
         return effects;
     }
 
-    /** Returns the object through which a multi-group backup reads this replica's snapshot and log entries. */
+    /** Returns a source of this replica's snapshot and log entries, for a consistent backup of several groups. */
     public ConsistentBackupSource cutSource(Runnable releaseFiles) {
         return new ConsistentBackupSource(
                 backups,

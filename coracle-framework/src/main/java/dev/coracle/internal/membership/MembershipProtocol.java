@@ -14,7 +14,10 @@ public interface MembershipProtocol {
     /** Returns a warning that explains why this member's promotion is pending, or an empty list if none is pending. */
     List<String> warnings();
 
-    /** Returns whether this member is meant to be a voter but has not been promoted yet, which makes it not ready. */
+    /**
+     * Returns whether this member is a learner that awaits promotion to voter. Such a member reports that it is not
+     * ready.
+     */
     default boolean lacksVote() {
         return false;
     }

@@ -103,9 +103,9 @@ final class MemberStarter {
     }
 
     /**
-     * Starts this initial member's Raft node once a majority of the other initial members have confirmed this member's
-     * ID. This method blocks only until each of them has been asked once. If confirmations are still missing then, the
-     * start continues in the background.
+     * Starts the Raft node of one of the cluster's initial members. A majority of the other initial members must first
+     * confirm this member's ID. This method blocks until each of them has been asked once. If that does not yield a
+     * majority, the start continues in the background.
      */
     private void runConfirmed(ClusterIdentityFile file) throws StartException, StorageException {
         InitialMemberIdCheck check = InitialMemberIdCheck.begin(caller, worker, timing.clock(), file);
@@ -163,11 +163,10 @@ final class MemberStarter {
 
     /**
      * Asks the cluster to add this member, and waits until this member has applied that membership change. If the
-     * {@code founders} setting is used, the request is retried indefinitely.
+     * {@code founders} setting (the list of initial members) is used, the request is retried indefinitely.
      *
-     * <p>Each attempt waits through {@code CompletableFuture.anyOf}, which removes its callbacks from the awaited
-     * futures when it completes. Attaching callbacks directly would leak one per retry, because those futures are
-     * long-lived.
+     * <p>Each attempt waits on long-lived futures. It uses {@code CompletableFuture.anyOf}, which removes its callbacks
+     * from those futures afterward, so that retries do not leak callbacks.
      */
     private void join(MemberConfiguration<?, ?, ?> settings, long firstDeadlineNanos)
             throws StartException, StorageException {
@@ -204,8 +203,8 @@ final class MemberStarter {
     }
 
     /**
-     * Returns whether a failed join is worth retrying. It is if the cluster has no leader. It is also if the leader
-     * cannot reach this member, because this member's host name may not resolve yet.
+     * Returns whether a failed join is worth retrying. This is true if the cluster has no leader. It is also true if
+     * the leader cannot reach this member, whose host name may not be in DNS yet.
      */
     private boolean isTemporary(StartException failure) {
         return !(failure.getCause() instanceof InterruptedException)

@@ -58,7 +58,7 @@ final class NewMemberInitializer {
         this.stopped = stopped;
     }
 
-    /** Returns the member's first cluster file, which the caller stores. */
+    /** Returns the member's cluster and member identity. The caller stores it. */
     ClusterIdentityFile create(long deadlineNanos) throws StartException, StorageException {
         return settings.mode instanceof MemberConfiguration.Mode.Founders ? foundOrJoin() : byMode(deadlineNanos);
     }
@@ -139,8 +139,8 @@ final class NewMemberInitializer {
         long clusterId = newClusterId(dialect, List.of(only));
         ClusterIdentityFile founded =
                 file(dialect, clusterId, id, incarnation, List.of(only), addresses(List.of(only)));
-        // With a disk-based state machine, require checkpoint support in the cluster file already. Otherwise a member
-        // with an in-memory state machine could join before that requirement is in the log.
+        // For a disk-based state machine, record in the cluster file that members must support checkpoints. The log
+        // will say so too, but until then a member with an in-memory state machine could join.
         return settings.isOnDisk() ? founded.withFloor(CompatibilityVersion.CHECKPOINTS) : founded;
     }
 
@@ -170,8 +170,8 @@ final class NewMemberInitializer {
         }
         JoinTicket ticket = seeds.ticket(addresses, incarnation, deadlineNanos);
         if (!ApplicationKindCompatibility.mayShareCluster(settings.kind, ticket.kind())) {
-            // The cluster runs a different kind of application. The contacted member did not detect this itself,
-            // because it runs an older version than its leader or does not know the application's name.
+            // The cluster runs a different kind of application. Check this here too, because the contacted member
+            // cannot if it is older than its leader or does not know the application's name.
             throw new StartException(
                     StartException.Kind.REFUSED,
                     settings.name("join") + ": the cluster at " + addresses + " runs "

@@ -54,8 +54,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the gRPC requests of raftify nodes and clients, and forwards them to the leader where needed. In a native
- * Coracle cluster the service is restricted: raftify nodes cannot join, and requests cannot set member addresses.
+ * Serves gRPC requests from nodes and clients of raftify, a Rust Raft framework, and forwards them to the leader where
+ * needed. If the cluster uses Coracle's native protocol, raftify nodes cannot join, and requests cannot set member
+ * addresses.
  */
 public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> implements RaftServiceHandler {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -135,8 +136,8 @@ public final class RaftifyGrpcRequestHandler<C, R extends @Nullable Object> impl
     }
 
     /**
-     * Responds to a membership change request once this node has applied the change. The response lists the members as
-     * this node knows them, so an earlier response would be out of date.
+     * Responds to a membership change request once this node has applied the change. Waiting is necessary because the
+     * response includes this node's member list, which must reflect the change.
      */
     private void replyWhenApplied(
             List<ConfChangeSingle> changes, List<Long> ids, long deadlineNanos, Reply<ChangeConfigResponse> reply) {

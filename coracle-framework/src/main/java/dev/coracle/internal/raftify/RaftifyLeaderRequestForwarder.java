@@ -40,8 +40,8 @@ public final class RaftifyLeaderRequestForwarder implements NonCoracleLeaderRequ
         if (!RpcClientUtils.is(CallException.Kind.UNKNOWN_METHOD, error)) {
             return false;
         }
-        // Ignore the result of add(). A concurrent request may already have recorded that this node runs raftify, but
-        // this request must still be resent in raftify's protocol.
+        // Return true even if a concurrent request has already added the address, because this request must also be
+        // resent in raftify's protocol.
         addresses.add(address);
         return true;
     }

@@ -117,8 +117,8 @@ final class RaftifyRequestRetrier {
         private final long deadlineNanos;
         private final CompletableFuture<A> future = new CompletableFuture<>();
         /**
-         * Whether any member has responded. If so, that member's error is reported in the end, because it is more
-         * informative than a later failure to reach another member.
+         * Whether any member has responded with an error. If all attempts fail, such an error is reported in preference
+         * to a later connection failure, which says less.
          */
         private boolean anyResponse;
 

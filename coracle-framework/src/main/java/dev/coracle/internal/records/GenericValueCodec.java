@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("NullAway") // NullAway misses that the value type is nullable.
 public final class GenericValueCodec implements Codec<@Nullable Object> {
-    /** The maximum nesting depth of values. Unlike the limit for records, this limit also counts containers. */
+    /**
+     * The maximum nesting depth of values. It is higher than the limit for nested records, because it also counts
+     * lists, maps and other containers.
+     */
     private static final int MAX_DEPTH = 4 * BinaryValueWriter.MAX_DEPTH;
 
     private static final Set<String> CONTAINERS = Set.of("array", "List", "Set", "Map", "Optional");

@@ -6,7 +6,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 
 /** The requests of one route that are waiting for a retry. Thread-safe. */
 public final class RequestRetryQueue {
-    /** Sorted by attempt number, so that the oldest is retried first. */
+    /** The waiting requests by sequence number, so that the oldest is retried first. */
     private final ConcurrentSkipListMap<Long, RetryingRequest<?>> attempts = new ConcurrentSkipListMap<>();
 
     void add(RetryingRequest<?> attempt) {

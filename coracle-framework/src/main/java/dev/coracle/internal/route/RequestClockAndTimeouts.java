@@ -10,12 +10,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The clock, timer and settings of the client, host or member that sends requests.
+ * The clock, timer and settings that a client, host or member uses for sending requests.
  *
  * @param timer runs delayed tasks one at a time, like {@code LeaderRequestRouter.schedule}
  * @param repeatsLostQueries whether a query is retried on the next leader if a leader fails without responding to it
- * @param codecs the executor that decodes a response if that response arrives before the application's thread has
- *     finished sending the request
+ * @param codecs the executor that decodes early responses, which arrive while the application's thread is still sending
+ *     the request
  */
 public record RequestClockAndTimeouts(
         Clock clock,

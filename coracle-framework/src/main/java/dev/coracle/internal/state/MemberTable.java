@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record MemberTable(
         SortedMap<Long, Details> members, SortedSet<Long> removed, long nextId, CompatibilityVersion required) {
-    /** The empty member table, which applies before any log entry has been applied. */
+    /** The empty member table, which is the state before the first log entry. */
     public static final MemberTable EMPTY = new MemberTable(MemberIds.byId(), ids(), 1, CompatibilityVersion.NONE);
 
     /**
-     * The latest version of the table's encoding. Version 2 adds the cluster's minimum version, and version 3 adds that
-     * version's flag for disk-based state machines. A table is always written in the lowest encoding version that can
-     * represent it.
+     * The latest version of this table's encoding. Encoding 2 adds the minimum software version that members must have,
+     * and encoding 3 adds the flag that requires disk-based state machines. A table is always written in the oldest
+     * encoding that can represent it.
      */
     private static final int VERSION = 3;
 
@@ -46,8 +46,8 @@ public record MemberTable(
         public static final Details NOTHING = new Details("", 0);
 
         /**
-         * Returns a copy with the given address and incarnation (data directory ID). The old address is kept if the new
-         * one is empty. The old incarnation is kept unless it is 0.
+         * Returns a copy with the given address and incarnation (data directory ID). An empty new address is ignored.
+         * The new incarnation is used only if the current one is unknown (0).
          */
         Details updated(String newAddress, long newIncarnation) {
             return new Details(

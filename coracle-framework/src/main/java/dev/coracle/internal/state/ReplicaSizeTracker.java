@@ -19,7 +19,7 @@ public final class ReplicaSizeTracker {
          */
         default void beforeGrowth() {}
 
-        /** Called before the replica publishes a configuration that it has applied. */
+        /** Called when the replica applies a new Raft configuration, before that configuration becomes visible. */
         default void beforeConfiguration(ConfState configuration) {}
     }
 

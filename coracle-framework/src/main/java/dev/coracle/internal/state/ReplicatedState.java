@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 public final class ReplicatedState<C, R extends @Nullable Object> implements dev.coracle.node.StateMachine {
 
     /**
-     * Wraps the snapshot stream so that the application can close it, as closing a wrapping stream does, without ending
-     * the snapshot.
+     * A snapshot output stream whose {@code close} only flushes. The application can therefore close the stream without
+     * ending the snapshot.
      */
     private static final class NonClosingStream extends FilterOutputStream {
         private long writtenBytes;
@@ -90,8 +90,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
     }
 
     /**
-     * A session index that no real session has. A verification, which compares the members' states, marks the log index
-     * for the comparison with an entry that closes this nonexistent session.
+     * A session index that no real session has. A log entry that closes this session is a marker: it tells the members
+     * to compare their states at that entry's log index.
      */
     public static final long MARK_SESSION = 0;
 
@@ -128,8 +128,8 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
      *
      * @param stateText supplies the state machine's state as text for log output, or null if the state must not be
      *     logged
-     * @param olderMembers whether some members may run a version that has no client sessions. If so, snapshots are
-     *     written in a format that such a version can read, for as long as that is possible
+     * @param olderMembers whether some members may run a version without client sessions. If so, snapshots use a format
+     *     that those members can read whenever possible
      */
     public ReplicatedState(
             StateMachine<C, R> machine,
@@ -276,9 +276,9 @@ public final class ReplicatedState<C, R extends @Nullable Object> implements dev
                         .withRequiredApplicationVersion(required().application()),
                 data);
         effects.afterEntry(index);
-        // Add the entry to the hash of applied entries only after applying it. An entry that makes members fail may be
-        // skipped by an operator, and is then hashed differently. If a failed member had already hashed it normally,
-        // the members that skip it would appear to have diverged.
+        // Hash the entry only after it has been applied. If applying fails, an operator may tell the members to skip
+        // the entry, and a skipped entry has a different hash. A member that had hashed the entry before failing would
+        // then appear to have diverged.
         if (index == lastSkippedIndex) {
             hash.addSkipped(index, term, data);
         } else if (uncertain) {

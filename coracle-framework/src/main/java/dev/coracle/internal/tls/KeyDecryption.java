@@ -81,7 +81,8 @@ final class KeyDecryption {
         }
         List<byte[]> encryption = DerCodec.split(parameters.get(1), 2);
         Scheme scheme = Scheme.of(oid(encryption));
-        // The inputs are the salt and the iteration count, optionally followed by a one-byte key length and the digest.
+        // The PBKDF2 parameters are the salt, the iteration count, an optional one-byte key length, and an optional
+        // digest algorithm.
         List<byte[]> inputs = DerCodec.split(derivation.get(1), 2);
         byte[] last = inputs.get(inputs.size() - 1);
         String digest = inputs.size() > 2 && last.length > 1 ? DIGESTS.get(oid(DerCodec.split(last, 1))) : "SHA1";

@@ -5,11 +5,11 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * The request of {@code CallKind.DIGEST}.
+ * A request for a member's state digest, sent to verify that all members have the same state.
  *
  * @param member the ID of the intended receiver, since another member may have taken its address
- * @param nonce identifies the verification and its marker entry in the log
- * @param prepare true to make the receiver expect the marker entry; false to ask for its progress
+ * @param nonce identifies the verification, and the marker entry at whose log index the states are compared
+ * @param prepare true to tell the receiver that the marker entry is coming; false to ask for its progress
  * @param leftNanos the time until the verification's deadline
  */
 record StateDigestRequest(long member, long nonce, boolean prepare, long leftNanos) {

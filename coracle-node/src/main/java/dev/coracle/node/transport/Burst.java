@@ -75,8 +75,8 @@ public final class Burst {
      */
     private static volatile boolean busy;
 
-    // The flushes that have been deferred and have not run yet. Guarded by this. If "watched" is true, this instance is
-    // in WAITING exactly while this set is not empty.
+    // The flushes that have been deferred and have not run yet. Guarded by this. An instance that uses the timer
+    // ("watched") adds itself to WAITING when this set becomes non-empty, and removes itself when the set is empty.
     private final Set<Flush> deferred = new LinkedHashSet<>();
 
     /** How many times the timer for overdue flushes has fired since the oldest flush in {@code deferred} was added. */
@@ -185,9 +185,9 @@ public final class Burst {
     }
 
     /**
-     * Defers a flush like {@link #defer}, but can also be called from another deferred flush while {@link #run} is
-     * finishing. The new flush then runs after all other pending flushes. It therefore runs only once, even if several
-     * of those flushes request it.
+     * Defers a flush like {@link #defer}, but also works while {@link #run} is already running the deferred flushes.
+     * The given flush is then queued behind the remaining ones. If several of those request the same flush, it runs
+     * only once.
      */
     public static boolean deferBehindOthers(Flush flush) {
         Burst burst = CURRENT.get();
@@ -214,8 +214,8 @@ public final class Burst {
     }
 
     /**
-     * Adds a flush to the deferred set. Returns true if the set was empty and this instance uses the timer for overdue
-     * flushes. The caller must then make sure that the timer is running.
+     * Adds a flush to the deferred set. Returns true if the caller must start the timer that runs overdue flushes. That
+     * is the case if this batch uses the timer and had no deferred flush before.
      */
     private synchronized boolean add(Flush flush) {
         boolean first = watched && deferred.isEmpty();

@@ -13,12 +13,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The script language that tests quorum calculations. The commands {@code committed} and {@code vote} take a majority
- * configuration ({@code cfg=}) or a joint one (also {@code cfgj=}, where {@code zero} is an empty half). The values of
- * {@code idx=} and {@code votes=} are assigned to the distinct voters in the order listed, and {@code _} means no
- * value.
+ * The script language that tests quorum calculations. Its commands are {@code committed} and {@code vote}. The argument
+ * {@code cfg=} lists the voters. For a joint configuration, {@code cfgj=} lists the second set of voters, where
+ * {@code zero} means an empty set. The arguments {@code idx=} and {@code votes=} have one value per distinct voter, in
+ * the order listed, where {@code _} means no value.
  *
- * <p>Each result is computed in several equivalent ways. A result that differs is printed too, which fails the script.
+ * <p>Each result is computed in several equivalent ways. If they disagree, the differing result is printed too, which
+ * fails the script.
  */
 final class QuorumScript implements ScriptLanguage {
     /** The commands that identify a script as written in this language. */

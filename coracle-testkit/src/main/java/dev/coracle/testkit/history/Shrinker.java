@@ -12,17 +12,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reduces a non-linearizable history to a small part that is still not linearizable, so that a person can understand
- * the failure (see {@link WrongPart}). The main tool is to make an operation <em>optional</em>: it may then take effect
- * at any time after its call, or never. There are three steps. The history that a step produces is kept only if a
- * search proves that history non-linearizable.
+ * the failure (see {@link WrongPart}). The main technique is to make an operation <em>optional</em>: it may then take
+ * effect at any time after its call, or never. There are three steps. The result of a step is kept only if a search
+ * proves it non-linearizable.
  *
  * <ol>
- * <li>Cut off the end of the history. Operations that are in progress at the cut become optional.
- * <li>Cut off the beginning. The remaining operations may start from any state that the model can have reached at the
- * cut. Operations that are in progress at the cut become optional, because that state may already include their
- * effects. A stale read is left out if it could have read its output from a state before the cut.
- * <li>Make operations optional, first many at a time and then one at a time. This cannot make a linearizable history
- * look non-linearizable, because every valid order stays valid. Deleting a write would not be safe in this way.
+ *   <li>Drop everything after some point in time. Operations that are in progress at that point become optional.
+ *   <li>Drop everything before some point in time. The rest may start from any state that the model can have at that
+ *       point. Operations that are in progress at that point become optional, because the state may already include
+ *       their effects. A stale read is left out if an earlier state could explain its output.
+ *   <li>Make operations optional, first many at a time and then one at a time. Unlike deleting a write, this cannot
+ *       make a linearizable history look non-linearizable, because every valid order stays valid.
  * </ol>
  */
 final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> {
@@ -73,9 +73,9 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     private void endEarlier() {
         int last = whole.required.size() - 1;
         Configuration<S> furthest = whole.furthest();
-        // Find the shortest prefix of the history that is not linearizable. When the whole history was checked, there
-        // was a first operation that no valid order could include. The prefix that ends with that operation is usually
-        // the shortest one, so try it first. If it is not proved non-linearizable, binary-search the longer prefixes.
+        // Find the shortest prefix of the history that is not linearizable. First try the prefix that ends with the
+        // operation at which the check of the whole history got stuck, because that is usually the answer. If that
+        // prefix is not proved non-linearizable, binary-search the longer prefixes.
         int low = furthest == null ? 0 : furthest.rank;
         for (int end = low; low < last; end = (low + last) / 2) {
             Search<S, I, O> prefix = until(end, configurationsPerTrial);
@@ -146,13 +146,12 @@ final class Shrinker<S extends @Nullable Object, I, O extends @Nullable Object> 
     }
 
     /**
-     * Tries to shrink the history by dropping its first operations, up to and including the one at index {@code before}
-     * of {@code all.required}. If the remaining operations are proved non-linearizable, keeps them as the smallest
-     * failing history so far, and returns true.
+     * Tries to drop the start of the history, through the operation {@code all.required.get(before)}. If the rest is
+     * proved non-linearizable, it becomes the smallest failing history so far, and this method returns true.
      *
-     * @param until every state that the model can have had during the dropped operations; a stale read among the
-     *     remaining operations may have seen any of these states
-     * @param starts every state that the model can have after the dropped operations
+     * @param until all model states that were possible during the dropped operations. A later stale read may have seen
+     *     any of them
+     * @param starts all model states that are possible after the dropped operations
      */
     private boolean tryToBegin(Search<S, I, O> all, int before, Set<S> until, Set<S> starts) {
         long time = all.required.get(before).end;

@@ -59,7 +59,7 @@ final class Sender {
 
     /**
      * Delivers a message to the local node, and then responds to the HTTP request. If the node's queue is full,
-     * delivery is retried for as long as the sender would wait for the response.
+     * delivery is retried until {@code silenceTimeout}, when the sender would give up.
      *
      * @param onTaken called when the node has accepted the message, before the response is sent
      */

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class ServerConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
-    /** How long a connection may be idle between requests. etcd has the same limit for a request. */
+    /** How long a connection may be idle between requests. The value is taken from etcd. */
     private static final Duration IDLE = Duration.ofMinutes(5);
 
     private final TransportContext context;
@@ -122,8 +122,8 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         if (requestEnded) {
             nextRequest();
         } else {
-            // Read and discard the rest of the request. Unread input could make the operating system discard the
-            // response.
+            // Read and discard the rest of the request. Closing a socket with unread input resets the connection, which
+            // could lose the response.
             more();
         }
     }
@@ -218,7 +218,9 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Discards body data that arrives after the response was sent. It does not extend the deadline. */
+    /**
+     * Discards request body data that arrives after the response was sent. Such data does not reset the read timeout.
+     */
     private void onSurplus(boolean last) {
         if (last) {
             requestEnded = true;

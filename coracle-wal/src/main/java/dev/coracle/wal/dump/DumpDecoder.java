@@ -107,7 +107,10 @@ final class DumpDecoder {
         running.start(value);
     }
 
-    /** Reads the next record's length word, moving to a later segment if necessary. Returns 0 if there is none. */
+    /**
+     * Reads the length prefix of the next record, moving to a later segment if necessary. Returns 0 if no record
+     * follows.
+     */
     private long nextLength() throws IOException, EtcdReaderException {
         while (current < segments.size()) {
             long left = bytes().size() - position;

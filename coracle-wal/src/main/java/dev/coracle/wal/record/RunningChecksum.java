@@ -29,14 +29,15 @@ public final class RunningChecksum {
 
     /** Sets the checksum to the given value, so that later updates continue from it. */
     public void start(int value) {
-        // Compute the four bytes by running the CRC backward for 32 bits from the desired state, which is the
-        // complement of the value. In each step, a set top bit means that the forward step XORed in the polynomial.
+        // Find four input bytes that make the CRC produce this value. To do so, run the CRC backward for 32 bits from
+        // the desired internal state, which is ~value. In each step, a set top bit means that the forward step XORed in
+        // the polynomial.
         int state = ~value;
         for (int bit = 0; bit < Integer.SIZE; bit++) {
             state = state < 0 ? ((state ^ POLYNOMIAL) << 1) | 1 : state << 1;
         }
-        // After a reset, the CRC state is all ones, and the first four input bytes are XORed into it. Feeding the
-        // complement of the computed state therefore produces that state.
+        // A reset CRC has a state of all ones, and XORs its first four input bytes into that state. The input must
+        // therefore be the complement of the state computed above.
         int bytes = ~state;
         for (int i = 0; i < Integer.BYTES; i++) {
             seed[i] = (byte) (bytes >>> (i * Byte.SIZE));

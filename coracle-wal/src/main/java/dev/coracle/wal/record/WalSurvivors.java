@@ -3,22 +3,21 @@ package dev.coracle.wal.record;
 import java.util.Arrays;
 
 /**
- * Determines which entry records in a write-ahead log have not been overwritten by later records. A record overwrites
- * all
- * earlier entries from its index on. The caller first scans the log and reports each such truncation. It can then read
- * the
- * log again and skip the overwritten entries, without holding the log in memory:
+ * Determines which entry records in a write-ahead log have not been overwritten by later records. A record with log
+ * index N overwrites all earlier records with an index of N or higher. The caller first scans the log and reports each
+ * record that overwrites others. It can then read the log again and skip the overwritten records, without holding the
+ * log in memory:
  *
  * <pre>
  *   record   1  2  3  4  5  6
- *   index    5  6  7  6  7  8      record 4 truncates at index 6, so of records 1 to 3 only index 5 survives
+ *   index    5  6  7  6  7  8      record 4 overwrites records 2 and 3
  * </pre>
  */
 public final class WalSurvivors {
     /**
-     * The numbers of the records that overwrote earlier entries. The next field holds the log index from which each of
-     * them overwrote. Both arrays are ascending, because a truncation at a lower index supersedes earlier truncations
-     * at higher ones.
+     * The numbers of the records that truncated the log. The parallel array {@code indexes} holds the log index at
+     * which each of them truncated it. Both arrays are ascending, because a truncation replaces all earlier ones at the
+     * same or a higher index.
      */
     private long[] records = new long[16];
 
@@ -53,7 +52,7 @@ public final class WalSurvivors {
         beginning = record;
     }
 
-    /** Notes that the given record and all later records are discarded. */
+    /** Excludes the given record and all later records from the log. */
     public void endBefore(long record) {
         end = record;
     }

@@ -82,8 +82,8 @@ final class Filing {
         }
         List<Append> batch = nextBatch(round);
         parallel.runAll(batch);
-        // Record the successful writes first. The next loop throws if the disk is full, and unrecorded writes would
-        // then be repeated.
+        // Record the successful writes before handling failures. Handling a full disk throws, and the retry would
+        // repeat any write that was not recorded.
         for (Append append : batch) {
             append.adoptIfWritten();
         }

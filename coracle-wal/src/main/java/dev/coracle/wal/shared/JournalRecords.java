@@ -15,12 +15,12 @@ import java.util.Map;
 final class JournalRecords {
     static final int VERSION = 1;
 
-    /** The size of a record's type and key. */
+    /** The size of a record's type byte and group key. */
     static final int HEAD_BYTES = 9;
 
     /**
-     * The estimated heap overhead of one record. It is added to each record's size, so that a limit on the journal's
-     * size also bounds the memory used by many tiny entries.
+     * The estimated heap overhead of one record. It is counted as part of the record's size, so that the journal's size
+     * limit also bounds the heap usage when there are many tiny records.
      */
     static final int HEAP_BYTES = 48;
 

@@ -19,13 +19,17 @@ import java.util.stream.Stream;
 
 /** Freezes and unfreezes all entity types of a cluster. They are frozen together, because they exchange messages. */
 public record ClusterFreezer(HostClient client) {
-    /** Freezes all types unless they are frozen already, and returns the {@linkplain #obstacles obstacles}. */
+    /**
+     * Freezes all entity types, unless they are frozen already. Returns the reasons why a consistent export is not
+     * possible yet; see {@link #obstacles}.
+     */
     public List<String> freeze(long id) throws IOException {
         Map<ExportImportRequestSender, List<Status>> types = entityTypes();
         if (types.isEmpty()) {
             throw new IOException("the cluster has no entity types");
         }
-        // A shard that is not frozen may have run commands, so an export of the earlier freeze is outdated.
+        // If any shard is unfrozen, start a new freeze. That shard may have run commands, so exports from an earlier
+        // freeze are outdated.
         if (fencesOf(types).anyMatch(fence -> fence.freeze() == null)) {
             for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
                 List<String> others = types.keySet().stream()
@@ -43,7 +47,10 @@ public record ClusterFreezer(HostClient client) {
         return obstacles();
     }
 
-    /** Returns the reasons why the entities' rows do not contain all of their data yet, or may still change. */
+    /**
+     * Returns the reasons why a consistent export is not possible yet, such as an unfrozen entity type or an
+     * undelivered message.
+     */
     public List<String> obstacles() throws IOException {
         Map<ExportImportRequestSender, List<Status>> types = entityTypes();
         Set<String> found = new LinkedHashSet<>();
@@ -81,14 +88,18 @@ public record ClusterFreezer(HostClient client) {
                                 : " undelivered messages to ")
                         + backlog.name() + (backlog.problem().isEmpty() ? "" : ": " + backlog.problem()));
             }
-            // The framework stores a message to a deleted recipient as a timer until it has returned the message.
+            // Timers beyond the entities' own belong to the framework. It uses them to return messages whose recipient
+            // was deleted.
             if (all.get(shard).timers() > statuses.get(shard).timers()) {
                 found.add(shards.nameOf(shard) + " is still taking back undeliverable messages");
             }
         }
     }
 
-    /** Unfreezes all types. Unless forced, refuses if that would lose data or run timers and messages in two clusters. */
+    /**
+     * Unfreezes all entity types. Unless forced, throws if an import is incomplete, or if a type was exported and may
+     * now run in another cluster.
+     */
     public void unfreeze(boolean isForced) throws IOException {
         Map<ExportImportRequestSender, List<Status>> types = entityTypes();
         for (Map.Entry<ExportImportRequestSender, List<Status>> type : types.entrySet()) {
@@ -145,7 +156,8 @@ public record ClusterFreezer(HostClient client) {
                         ExportImportRequestSender.of(client, group.name().replace("/0", ""));
                 types.put(shards, shards.statuses());
             } catch (RaftException e) {
-                // The lookup is refused if the group type has another name than the shards, as no entity type has.
+                // Skip shard sets that are not entity types. The lookup refuses a set whose name differs from the name
+                // of its group type.
                 if (e.kind() != RaftException.Kind.REFUSED) {
                     throw e;
                 }

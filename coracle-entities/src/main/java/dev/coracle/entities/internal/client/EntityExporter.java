@@ -27,7 +27,7 @@ import java.util.function.LongConsumer;
 public final class EntityExporter {
     /** Checks that the cluster's entities cannot change, and have no events or messages in transit. */
     public interface FreezeCheck {
-        /** Returns the reasons why that is not the case. */
+        /** Returns the problems found, or an empty list if none. */
         List<String> obstacles() throws IOException;
     }
 
@@ -119,7 +119,10 @@ public final class EntityExporter {
         }
     }
 
-    /** Checks that the freeze has lasted throughout the export, and records that another cluster may take over. */
+    /**
+     * Checks that the entity type stayed frozen throughout the export. Then marks the type as exported, because another
+     * cluster may now import and run it.
+     */
     private void confirm(ShardFence.Freeze freeze) throws IOException {
         requireCompleteFreeze();
         List<Status> statuses = shards.statuses();
@@ -132,7 +135,7 @@ public final class EntityExporter {
         shards.changeFences(statuses, fence -> fence.hasImportedFreeze() ? fence : fence.withFreeze(exported));
     }
 
-    /** The unwritten items of one shard. */
+    /** Buffers one shard's items for the export file. */
     private final class ShardPages {
         final Deque<ShardRowPage.Item> page = new ArrayDeque<>();
         final int shard;

@@ -6,12 +6,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message from one entity to another. The optional {@code refund} is a compensating command. If the recipient refuses
- * the message, that command is sent back to the sender in a refund message.
+ * A message from one entity to another. If the recipient refuses the message, its optional compensating command
+ * ({@code refund}) is sent back to the sender in a second message.
  *
  * @param fromShards the name of the sender's shard set, or empty if the recipient is in the same set. Omitting the name
- *     keeps refunds within the set even if the set is restored from a backup under another name.
- * @param reason why the original message was refused, if this is a refund message; otherwise null
+ *     lets a compensating command reach the sender even after the set was restored under another name.
+ * @param reason why the original message was refused, if this message carries a compensating command back; otherwise
+ *     null
  * @param doublings how many times the number of messages has doubled along the chain of messages that caused this one;
  *     used to limit fan-out
  */

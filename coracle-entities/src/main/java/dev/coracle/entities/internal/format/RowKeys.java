@@ -19,7 +19,8 @@ public final class RowKeys {
     public static final byte PARKED = 'p';
     public static final byte SCHEMAS = 'S';
 
-    // The key prefixes of the indexes that are sorted by time. The value of an index entry is the key of another row.
+    // The following key prefixes belong to secondary indexes, which are sorted by time. Each index entry stores the key
+    // of the row that it refers to.
     public static final byte TIMERS = 'T';
     public static final byte RETRIES = 'P';
     public static final byte LINES = 'L';
@@ -97,7 +98,7 @@ public final class RowKeys {
         return with(all(TASK_QUEUES), type + '\0' + (isRetry ? 'r' : 'f'));
     }
 
-    /** Returns the key of the timer that runs the command that the task with the given row has returned. */
+    /** Returns the row key of a task's result timer, which runs the command that the task's handler has returned. */
     public static byte[] resultTimerOf(byte[] task) {
         return with(timers(entityOf(task), numberOf(task)), StoredTask.resultTimer(nameOfTask(task)));
     }

@@ -7,17 +7,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * An encoded state, row, command or result, optionally preceded by a tag that identifies the value's schema.
+ * An entity's encoded state, table row, command or result, optionally preceded by a tag that identifies the value's
+ * schema.
  *
- * <p>A tag is the byte 0, the tag's kind, and the schema's ID in eight bytes. An inline tag continues with the length of
- * the schema in four bytes, and the schema itself. An untagged value begins with 0 only if it is {@code null}, and then
- * has no further bytes. Releases before level 9 therefore reject a tagged value, and never misread it.
+ * <p>A tag consists of a zero byte, one byte for the tag's kind, and the 8-byte schema ID. An inline tag also contains
+ * the schema's 4-byte length and the schema itself.
+ *
+ * <p>The only untagged encoding that starts with a zero byte is that of {@code null}, which is one byte long. Releases
+ * that do not know tags (before format level 9) therefore reject a tagged value instead of misreading it.
  */
 public record SchemaTaggedValue(byte[] bytes) {
-    /** The format level from which stored values and messages have tags. */
+    /** The data format version (format level) that added schema tags to stored values and messages. */
     public static final int LEVEL = 9;
 
-    /** The size of a tag that has only the ID. */
+    /** The size of a tag that has a schema ID but no inline schema. */
     public static final int ID_TAG_BYTES = 2 + Long.BYTES;
 
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -27,12 +30,12 @@ public record SchemaTaggedValue(byte[] bytes) {
     private static final byte INLINE = 2;
     private static final int SCHEMA_START = ID_TAG_BYTES + Integer.BYTES;
 
-    /** Tags a value that stays in a shard that has recorded the schema. */
+    /** Prefixes a value with its schema's ID. The value must stay in a shard that knows that ID. */
     public static byte[] byId(long schemaId, byte[] value) {
         return tagged(BY_ID, schemaId, ID_TAG_BYTES, value);
     }
 
-    /** Tags a value whose reader may not know the schema. */
+    /** Prefixes a value with its full schema, for readers that may not know the schema. */
     public static byte[] inline(long schemaId, byte[] schema, byte[] value) {
         byte[] bytes = tagged(INLINE, schemaId, SCHEMA_START + schema.length, value);
         INTS.set(bytes, ID_TAG_BYTES, schema.length);

@@ -24,14 +24,17 @@ import java.util.UUID;
 
 /** Converts the values of the JDK's types to and from text, without loss. */
 final class ScalarTextConverter {
-    /** The largest power of ten in an integer, which keeps a short text from expanding into a huge number. */
+    /**
+     * The largest decimal exponent allowed when parsing a BigInteger. Without it, a short text such as 1e999999999
+     * would expand into a huge number.
+     */
     private static final int MAX_EXPONENT = 10_000;
 
     private ScalarTextConverter() {}
 
     static String print(Object value) {
         if (value instanceof YearMonth month && month.getYear() > 9999) {
-            return "+" + month; // The parser requires this sign.
+            return "+" + month; // Required by YearMonth.parse.
         }
         return value instanceof byte[] bytes ? Base64.getEncoder().encodeToString(bytes) : value.toString();
     }
@@ -98,7 +101,7 @@ final class ScalarTextConverter {
         };
     }
 
-    /** Databases separate the date from the time by a space. */
+    /** Converts an SQL-style date and time to ISO 8601, which separates them with a T. */
     private static String withT(String text) {
         return text.replace(' ', 'T');
     }

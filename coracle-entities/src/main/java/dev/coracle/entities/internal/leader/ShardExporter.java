@@ -34,14 +34,20 @@ import org.jspecify.annotations.Nullable;
  * data, so the merged pages of any number of shards give the same file.
  */
 final class ShardExporter {
-    /** The kinds of rows in the order of the file. Each state is followed by its entity's timers, tasks and table rows. */
+    /**
+     * The kinds of rows, in the order in which they are exported. An entity's timers, tasks and table rows are exported
+     * right after its state.
+     */
     private static final List<Byte> SECTIONS =
             List.of(RowKeys.STATE, RowKeys.KEPT, RowKeys.PARKED, RowKeys.WAITING, RowKeys.INBOX);
 
-    /** The size at which a page ends between two entities. It is small, because a caller holds a page of each shard. */
+    /** The target size of an export page. It is small, because the client keeps one page per shard in memory. */
     private static final int PAGE_BYTES = 64 << 10;
 
-    /** The size of an entity's timers and table rows at which a page ends within that entity. */
+    /**
+     * How many bytes of one entity's timers and table rows are exported before the entity is continued on the next
+     * page.
+     */
     private static final int ENTITY_BYTES = 256 << 10;
 
     private static final int ROWS_PER_SCAN = 256;
@@ -61,7 +67,10 @@ final class ShardExporter {
         hasCurrentUntaggedCommands = schemas.recorded().hasCurrentUntaggedCommands();
     }
 
-    /** Returns the next page. The cursor is the next row to read, or the last row read of an unfinished entity. */
+    /**
+     * Returns the next page of the export. {@code cursor} is the key of the next row. If the previous page ended within
+     * an entity, it is the last key read.
+     */
     Step page(byte[] cursor, Turn<?, ?> turn) {
         byte[] from = cursor;
         if (cursor[0] == RowKeys.OWNED) {
@@ -89,7 +98,10 @@ final class ShardExporter {
         return step(FINISHED);
     }
 
-    /** Returns an entity's state, and the first of its timers, of its tasks, of each table's rows, and of its waiting messages. */
+    /**
+     * Returns an entity's data for display: its state, timers, tasks, table rows and waiting messages. Long lists are
+     * truncated.
+     */
     Step show(String key) {
         byte[] state = batch.rows.get(RowKeys.state(key));
         if (state != null) {
@@ -118,7 +130,10 @@ final class ShardExporter {
                 .array();
     }
 
-    /** Adds the items of one row. Returns the last row read if the page must end within an entity, or else null. */
+    /**
+     * Adds one row's data to the page. If the row is an entity that does not fit completely, returns the key of the
+     * last row read, and otherwise null.
+     */
     private byte @Nullable [] visit(byte[] row, byte[] value, boolean isShown) {
         switch (row[0]) {
             case RowKeys.STATE -> {
@@ -196,7 +211,10 @@ final class ShardExporter {
         return null;
     }
 
-    /** Returns the names in the row keys of an entity's tables. Timers and tasks are stored as tables too. */
+    /**
+     * Returns the names of the tables in which an entity has rows, including the internal tables for its timers and
+     * tasks.
+     */
     private List<String> storedTables(String key, long incarnation) {
         List<String> names = new ArrayList<>();
         byte[] end = RowKeys.of(RowKeys.OWNED, key, incarnation + 1);
@@ -304,7 +322,10 @@ final class ShardExporter {
                 parking(parked));
     }
 
-    /** Leaves a message's command in its sender's schema, because only a later version may be able to read it. */
+    /**
+     * Converts a message's command to the current schema, unless it carries its sender's schema. This version may be
+     * too old to decode such a command.
+     */
     private byte[] sentCommand(byte[] command) {
         return new SchemaTaggedValue(command).isInline() ? command : command(command);
     }
@@ -334,7 +355,10 @@ final class ShardExporter {
                         parked.forced());
     }
 
-    /** Adds an item, or a report of its failure. The conversion runs the application's code, which may throw anything. */
+    /**
+     * Runs a conversion, and adds the resulting item to the page. If the application's code throws during the
+     * conversion, adds an error item instead.
+     */
     private void add(String key, String subject, Supplier<ExportLine.Item> conversion) {
         try {
             add(conversion.get());

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Performs one step of an import on a shard's leader. An item is validated before any of its rows is written. */
 final class ShardImporter {
-    /** The kinds of rows from which all imported rows can be reached, in the order in which they are cleared. */
+    /**
+     * The kinds of rows to scan, in this order, when deleting an earlier import. Other imported rows are deleted along
+     * with these.
+     */
     private static final List<Byte> CLEARED =
             List.of(RowKeys.OWNED, RowKeys.STATE, RowKeys.PARKED, RowKeys.WAITING, RowKeys.CHORES);
 
@@ -46,9 +49,9 @@ final class ShardImporter {
         run = Objects.requireNonNull(batch.fence.lastImport());
     }
 
-    /** Deletes some rows of an earlier run, but no messages that have arrived in the inbox. */
+    /** Deletes the next batch of rows left by an earlier import. Messages in the shard's inbox are kept. */
     Step clear(byte[] cursor) {
-        // A delayed retry must not delete the items of this run.
+        // Delete nothing once this import has stored items: the request is then a late retry.
         int first = run.items() > 0 ? CLEARED.size() : CLEARED.indexOf(cursor[0]);
         for (byte kind : CLEARED.subList(first, CLEARED.size())) {
             byte[] from = cursor[0] == kind ? cursor : RowKeys.all(kind);
@@ -90,7 +93,10 @@ final class ShardImporter {
         }
     }
 
-    /** Stores the items that the shard does not have yet, until one fails, the batch is full or its time is up. */
+    /**
+     * Imports the given items, skipping those already stored. Stops early if an item is invalid, or if the write batch
+     * reaches its size or time limit.
+     */
     Step store(long first, List<byte[]> items, Turn<?, ?> turn) {
         long stored = run.items();
         String failure = "";
@@ -130,7 +136,7 @@ final class ShardImporter {
         }
     }
 
-    @SuppressWarnings("unchecked") // The table's own codec decodes the key.
+    @SuppressWarnings("unchecked") // Safe: the table's own codec decodes the key.
     private void storeRow(ExportLine.Row row) {
         String name = schemas.own.formerTables.getOrDefault(row.table(), row.table());
         if (name.isEmpty()) {
@@ -234,7 +240,8 @@ final class ShardImporter {
                 refund,
                 ExportLine.Refused.toProblem(message.refundReason()),
                 message.doublings());
-        // Only the first of an entity's messages can be parked, whereas compensating commands are parked independently.
+        // A message is parked (set aside after failing) only if no earlier message to its entity is waiting.
+        // Compensating commands are exempt from this rule.
         if (message.parked() != null && (letter.reason() != null || !batch.lines.exists(message.key()))) {
             park(new ParkedJobId(message.key(), batch.nextId()), message.parked(), letter, null);
         } else {

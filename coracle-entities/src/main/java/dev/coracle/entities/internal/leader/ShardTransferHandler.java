@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 /** Handles the requests that freeze, export and import a shard, on the shard's leader. */
 record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, PausedCommandFilter paused) {
     /**
-     * The number of items that a step handles even if its batch's time is up. Each step costs a log entry, so on a busy
-     * host, smaller steps would spend most of their time on replication.
+     * The minimum number of items per export or import step, which overrides the step's time limit. Each step needs a
+     * log entry, so on a busy host, smaller steps would spend most of their time on replication.
      */
     static final int MIN_STEP_ITEMS = 512;
 
@@ -38,7 +38,7 @@ record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, P
         } catch (IllegalStateException e) {
             return ShardResponse.of(RequestFailureReason.refused("conflict", String.valueOf(e.getMessage())));
         } catch (RuntimeException e) {
-            // A malformed request must not stop the replica.
+            // Return an error: a malformed request must not stop the replica.
             return ShardResponse.of(
                     RequestFailureReason.of(RequestFailureReason.Kind.THREW, EntityStringValidator.describe(e)));
         }
@@ -115,8 +115,9 @@ record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, P
     }
 
     /**
-     * Moves a frozen shard's next received message to its entity's queue, and returns whether there was one. The senders
-     * can then deliver all their messages without backpressure, and an export finds the messages sorted by entity.
+     * Moves the next message from a frozen shard's inbox to the queue of the recipient entity. Returns false if there
+     * is none. Draining the inbox keeps senders from being blocked by a full inbox, and sorts the messages by entity
+     * for the export.
      */
     static boolean queueReceivedMessage(UncommittedBatchState batch) {
         ShardRowPage.Item first = batch.fence.isImporting() ? null : batch.inbox.first();
@@ -126,7 +127,8 @@ record ShardTransferHandler(ShardSchemas schemas, UncommittedBatchState batch, P
         Letter letter = RowValueFormats.LETTER.decode(first.value());
         batch.inbox.remove(first.row());
         if (letter.reason() != null && batch.lines.exists(letter.to())) {
-            // A compensating command never waits behind a message, because that message may get parked.
+            // Store the compensating command outside the entity's queue, where a failing message could block it
+            // indefinitely.
             var failures = new RowValueFormats.Failures(batch.nowMillis, 0, 0, "it arrived during a freeze");
             batch.parking.put(
                     new ParkedJobId(letter.to(), batch.nextId()),

@@ -112,7 +112,7 @@ public class TestShardBatchContext implements DecidingStateMachine.Turn<ShardReq
     }
 
     @Override
-    @SuppressWarnings("deprecation") // The interface still requires this method.
+    @SuppressWarnings("deprecation") // Deprecated, but the interface still requires it.
     public boolean isTimeForRisks() {
         return true;
     }

@@ -12,12 +12,15 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The schemas in a {@code shape} file that a release before level 9 wrote. They describe that release's untagged values.
+ * The schemas in a {@code shape} file, as written by releases before format level 9. Those releases stored values
+ * without a schema ID.
  *
- * @param roles the type of each role, with the role's name in the {@link SchemaHistory}
+ * @param roles one schema for each kind of value, such as the state or a command, named as in {@link SchemaHistory}
  */
 record LegacySchemaFile(List<Field> roles) {
-    /** The prefix that distinguishes the codecs of an entity type from the framework's codecs. */
+    /**
+     * The prefix of the codec names that belong to the entity type. The file's other codecs belong to the framework.
+     */
     private static final String PREFIX = "the ";
 
     /** Parses a file. Throws an {@code IllegalArgumentException} if the file is corrupt. */
@@ -37,7 +40,7 @@ record LegacySchemaFile(List<Field> roles) {
         return new LegacySchemaFile(roles);
     }
 
-    /** Returns true if the application last ran on the earlier release with the types of the given version. */
+    /** Returns whether this file's schemas, except for removed ones, match those of the given version. */
     boolean describes(SchemaVersion version) {
         Map<String, ValueType> present =
                 roles.stream().filter(role -> !role.isRemoved()).collect(Collectors.toMap(Field::name, Field::type));
@@ -49,7 +52,7 @@ record LegacySchemaFile(List<Field> roles) {
                 });
     }
 
-    /** Returns the history of a shard whose values all have these schemas. */
+    /** Converts this file to a schema history, for a shard whose values all use the file's schemas. */
     RecordedSchemas toHistory(SchemaVersion own) {
         List<SchemaHistory.Entry> entries = new ArrayList<>();
         Map<Long, ValueSchema> schemas = new HashMap<>();
@@ -68,8 +71,9 @@ record LegacySchemaFile(List<Field> roles) {
     }
 
     /**
-     * Returns false for the role of a query or its result. The file does not tell commands from queries. A class that the
-     * application has removed counts as a command only if a command was added, because that may be an undeclared rename.
+     * Returns whether values of the given role are persisted, which is false for queries and their results. The file
+     * does not say whether a request is a command, so the current classes decide. A removed class counts as a command
+     * only if a command was added, since it may have been renamed.
      */
     private boolean isStored(String role, SchemaVersion own) {
         String name = RecordedSchemas.classOf(role);

@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Limits the attempts that one host runs for one type of task, and shares them fairly among the host's shards. Each running
- * attempt holds a slot. Thread-safe.
+ * Limits how many attempts of one task type run concurrently on a host. Each running attempt holds a slot, and the
+ * host's shards share the slots fairly. Thread-safe.
  *
- * <p>Retries leave a quarter of the slots to first attempts, so tasks that keep timing out do not hold up new ones. An
- * attempt that has timed out gives up its slot, and its thread counts as <em>abandoned</em> until the handler returns.
+ * <p>A quarter of the slots is reserved for first attempts, so that retries cannot starve new tasks. An attempt that
+ * times out releases its slot. Its thread then counts as <em>abandoned</em> until the task's handler returns.
  */
 public final class TaskConcurrencyLimit {
     /**
-     * One of a shard's queues of tasks.
+     * A shard's task queue that competes for slots.
      *
-     * @param wake makes the shard ask for a slot again. It must not block
+     * @param wake called when a slot is free, to make the shard ask again. It must not block
      */
     public record Requester(Object queue, boolean isRetry, Runnable wake) {}
 
@@ -40,7 +40,7 @@ public final class TaskConcurrencyLimit {
         maxAbandoned = Math.max(32, 4 * slots);
     }
 
-    /** Takes a slot. If none is available, returns false, and wakes the requester when one is. */
+    /** Tries to take a slot. If none is free, returns false, and the requester is woken once a slot is free. */
     public synchronized boolean tryAcquire(Requester requester) {
         if (!waiting.contains(requester)) {
             waiting.add(requester);
@@ -78,7 +78,7 @@ public final class TaskConcurrencyLimit {
         }
     }
 
-    /** Returns the slot of an attempt whose handler has returned. */
+    /** Releases the slot of an attempt that has finished. */
     public void release(boolean isRetry) {
         synchronized (this) {
             running--;
@@ -87,7 +87,7 @@ public final class TaskConcurrencyLimit {
         wakeEligible();
     }
 
-    /** Returns the slot of an attempt whose handler is still running. */
+    /** Releases the slot of a timed-out attempt, and counts its thread as abandoned. */
     public void abandon(boolean isRetry, String idempotencyKey) {
         synchronized (this) {
             abandoned++;
@@ -106,14 +106,17 @@ public final class TaskConcurrencyLimit {
     }
 
     /**
-     * Returns true if a task must not get another thread, because an earlier attempt still hangs and threads are scarce. A
-     * few tasks that always hang could otherwise use up all threads.
+     * Returns whether a task's retry must wait, because an earlier attempt still hangs and many threads are stuck.
+     * Without this check, a few tasks that always hang could use up all threads.
      */
     public synchronized boolean isStillHanging(String idempotencyKey) {
         return abandoned >= maxAbandoned / 2 && abandonedByTask.containsKey(idempotencyKey);
     }
 
-    /** Returns the number of abandoned threads if they keep all further attempts from starting, and otherwise 0. */
+    /**
+     * Returns the number of threads stuck in timed-out attempts if there are so many that no attempt can start, and
+     * otherwise 0.
+     */
     public synchronized int blockingThreads() {
         return abandoned >= maxAbandoned ? abandoned : 0;
     }

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Stores the entities' tasks. Invariant: each task is either in one of its type's two queues, or is parked. */
+/**
+ * Stores the entities' tasks. Each task is either in its type's queue of first attempts, in its type's retry queue, or
+ * set aside (parked).
+ */
 public final class EntityTaskStore {
     private final UncommittedRowOverlay rows;
     private final ParkedJobStore parking;
@@ -72,7 +75,7 @@ public final class EntityTaskStore {
     private void count(StoredTask task, int change) {
         TaskCounts before = counts.getOrDefault(task.type(), new TaskCounts(0, 0));
         TaskCounts after = new TaskCounts(before.queued() + change, before.retrying() + (task.isRetry() ? change : 0));
-        // Copy the map, because it belongs to the shard's applied metadata at first.
+        // Copy the map before changing it, because it may be shared with the shard's applied state.
         counts = new TreeMap<>(counts);
         counts.compute(task.type(), (type, old) -> after.queued() == 0 ? null : after);
     }

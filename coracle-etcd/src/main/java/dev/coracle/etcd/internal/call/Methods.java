@@ -48,8 +48,8 @@ public final class Methods extends HandlerRegistry {
 
     /**
      * The maximum number of streams that get gRPC's default response buffer of 32 KiB. All other calls may buffer only
-     * {@link #SHORT_QUEUE_BYTES}. Few streams get the large buffer because a tiny buffered response takes ten times its
-     * encoded size in memory.
+     * {@link #SHORT_QUEUE_BYTES}. This limit bounds the heap usage, because a buffer full of tiny responses takes ten
+     * times its nominal size.
      */
     private static final int MAX_LONG_QUEUES = 64;
 
@@ -78,11 +78,11 @@ public final class Methods extends HandlerRegistry {
     private volatile boolean stopped;
 
     /**
-     * The number of consecutive ticks for which this member has lagged behind the cluster. Written by {@link #tick}.
+     * The number of consecutive calls of {@link #tick} at which this member lagged behind the cluster.
      *
-     * <p>A member that keeps lagging must close its clients' streams, because its watches receive no events. Otherwise
-     * a waiting client could be granted a lock and never be notified. That client would keep renewing its lease through
-     * this member, and so would block all other clients.
+     * <p>A lagging member's watches receive no events, so it must eventually close its clients' streams. Otherwise a
+     * client could be granted a lock without being notified. That client would keep renewing its lease, and so would
+     * keep the lock from all other clients.
      */
     private volatile long behindTicks;
 
@@ -104,8 +104,8 @@ public final class Methods extends HandlerRegistry {
     }
 
     /**
-     * Starts accounting for the requests of a gRPC connection. Must be called before the connection's first frame is
-     * read.
+     * Starts counting a gRPC connection's requests against the server's limits. Must be called before the connection's
+     * first frame is read.
      */
     public Connection admit(Http2ConnectionHandler handler) {
         Connection connection = connection();
@@ -149,10 +149,7 @@ public final class Methods extends HandlerRegistry {
                         (grpc, headers) -> refuse(grpc, Unserved.status(name)));
     }
 
-    /**
-     * Schedules a timeout check for each open call. Called about once a second by one shared timer. Calls have no
-     * timers of their own, because a single failure could stop such a timer permanently.
-     */
+    /** Schedules a timeout check for each open call. One shared timer calls this method about once a second. */
     public void tick() {
         if (!stopped) {
             listeners.forEach(CallListener::maybeScheduleTick);
@@ -219,8 +216,8 @@ public final class Methods extends HandlerRegistry {
             intake.open(call, unary);
             start(grpc, call, unary);
         };
-        // Once maybeTake succeeds, the call counts toward the limit on concurrent calls, and only its listener can undo
-        // that. Catch all exceptions from here on, so that the listener is always returned to gRPC.
+        // Reserve one of the server's slots for concurrent calls. Only the listener releases the slot, so catch all
+        // exceptions after this point and always return the listener to gRPC.
         if (!places.maybeTake(1)) {
             return refuse(grpc, Errors.TOO_MANY_REQUESTS);
         }

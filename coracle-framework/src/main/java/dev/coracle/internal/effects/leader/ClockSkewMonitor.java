@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Compares this member's wall clock with those of the other members, and passes the result to the
  * {@link EntryTimestampClock}.
  *
- * <p>Followers also run a comparison after each leader change, and remember whether a majority agreed with their clock.
- * If a later comparison finds no majority for any clock, it trusts a clock that had a majority earlier.
+ * <p>The leader is not the only member that compares clocks. Each follower does so after a leader change, and remembers
+ * whether a majority agreed with its clock. If later no clock has a majority, a clock that had one earlier is trusted.
  *
  * <p>Confined to the timer thread, except for {@link #answer} and {@link #warnings}.
  */
@@ -59,8 +59,8 @@ public final class ClockSkewMonitor {
     private final Runnable onChecked;
 
     /**
-     * How many milliseconds each member's clock is at least ahead of this member's clock, by member ID. A negative
-     * value means that the clock is behind. Contains only differences that are large enough for a warning.
+     * The clock skew of each other member in milliseconds, by member ID. The value is positive if that member's clock
+     * is ahead, and its magnitude is a lower bound. Only skews that warrant a warning are included.
      */
     private final Map<Long, Long> differences = new ConcurrentSkipListMap<>();
 
@@ -68,8 +68,8 @@ public final class ClockSkewMonitor {
     private volatile ClockSkewMeasurement vote = new ClockSkewMeasurement(false, 0, List.of());
 
     /**
-     * The state recorded when a majority last agreed with this member's clock: the leader at that time, and the clock's
-     * offset. Null if a majority has never agreed.
+     * The conditions under which a majority last agreed with this member's wall clock: who the leader was, and the wall
+     * clock's offset from the monotonic clock. Null if a majority has never agreed.
      */
     private volatile EntryTimestampClock.@Nullable Basis confirmed;
 
@@ -192,7 +192,7 @@ public final class ClockSkewMonitor {
             throws MalformedException {
         ByteReader in = new ByteReader(reply);
         long theirs = in.int64("time");
-        // Older members (format level 7) send only the time.
+        // Older members send only the time, without the "confirmed" flag.
         boolean confirmedThere = reply.length > Long.BYTES && in.bool("confirmed");
         // The other member read its clock at an unknown time between the request and the response. Count only the
         // amount by which its reading lies outside that interval.
@@ -216,9 +216,9 @@ public final class ClockSkewMonitor {
     }
 
     /**
-     * Decides the outcome of a round of clock comparisons, if enough readings have arrived. Voters that do not respond
-     * are waited for up to one election timeout. If no majority has ever agreed with this member's clock, the decision
-     * also waits until a majority of the group has responded.
+     * Decides the outcome of a round of clock comparisons, if enough voters have responded. Missing responses are
+     * awaited for up to one election timeout. If no majority has agreed with this member's clock before, the wait can
+     * continue until a majority has responded.
      */
     private void count(Round round) {
         ClockSkewPeerSelector.Choice asked = peers.choose(node.id());

@@ -30,8 +30,8 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
-     * The time after which a running call counts as hung, in election timeouts. It is shorter than the three election
-     * timeouts after which a leader with a blocked state machine hands over its leadership.
+     * How long a call may run before it counts as hung, in election timeouts. The hang is thus detected before a leader
+     * with a blocked state machine gives up its leadership, which takes three election timeouts.
      */
     private static final int HANG_TIMEOUTS = 2;
 
@@ -137,8 +137,8 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
 
     /**
      * Ends the current batch of calls, and returns the calls with their responses. Returns null if this member is no
-     * longer the leader in {@code turnTerm}. In that case the batch must not be proposed, because its callers have
-     * already been told that their calls had no effect.
+     * longer the leader in the term {@code turnTerm}. The calls have then already been failed as having had no effect,
+     * so their results must not be proposed.
      */
     synchronized @Nullable List<Answered<R>> endTurn(long turnTerm) {
         Check.that(running == null, "a call was neither answered nor refused");
@@ -182,8 +182,8 @@ final class PendingLeaderCallQueue<R extends @Nullable Object> {
     }
 
     /**
-     * Returns a hash of the running call's request if that call is slow, and otherwise 0. Clients receive the hash as
-     * {@link MemberList#slowQuery}, and can tell from it whether their own call is the slow one.
+     * Returns a hash of the running call's request if that call is slow, and otherwise 0. A client compares this hash
+     * ({@link MemberList#slowQuery}) with that of its own request, to find out whether its call is the slow one.
      */
     synchronized long slowCall() {
         return running == null || (term != 0 && timing.nanoTime() - runningSinceNanos < SLOW_NANOS)

@@ -13,23 +13,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the number of entries that a leader has proposed but not yet applied. The events, messages and timers that a
- * command creates are unknown until it is applied. Without this limit, a burst of small commands could pass the
- * {@link OutboxAndTimerMemoryLimits} and then fill every member's heap. Further requests wait in order, and are checked against
- * the memory limits when they leave the queue. Thread-safe.
+ * Limits the number of entries that a leader has proposed but not yet applied. Requests over the limit wait in a queue.
+ * Thread-safe.
+ *
+ * <p>The memory that a command needs for its events, messages and timers is unknown until the command is applied.
+ * Without this throttle, a burst of small commands could all be admitted by the {@link OutboxAndTimerMemoryLimits}, and
+ * then fill every member's heap. A queued request is checked against the memory limits when it leaves the queue.
  *
  * <p>The queue is bounded, because each caller limits its own pending requests.
  */
 public final class ProposalThrottle {
     /**
-     * Limits the memory that the proposed but unapplied entries may add: together, at most {@code 1 / PARTS_OF_LIMIT}
-     * of the lowest memory limit. The memory per entry is estimated from recently applied entries.
+     * The divisor that gives the memory budget for proposed but unapplied entries. Their estimated total memory may be
+     * at most the lowest configured memory limit divided by this value.
      */
     private static final int PARTS_OF_LIMIT = 4;
     /**
-     * The minimum memory that each unapplied entry is assumed to need, even if recent entries have needed none. The
-     * memory limit divided by this value caps the number of unapplied entries. That cap is never lower than
-     * {@code MIN_WINDOW_OF_SMALL_ENTRIES}.
+     * The memory that each unapplied entry is assumed to need at least, even if recent entries have needed none. The
+     * memory limit is divided by this value to cap the number of unapplied entries.
      */
     private static final long SURPRISE_BYTES = 16 << 10;
 
@@ -72,8 +73,8 @@ public final class ProposalThrottle {
     private boolean barrierIsOpen;
 
     /**
-     * The number of entries applied so far. The limit on entries in flight starts low and rises with this count,
-     * because their memory usage is unknown at first.
+     * The number of entries applied so far. The limit on unapplied entries starts low and rises with this count,
+     * because the memory that an entry needs is unknown at first.
      */
     private long applied;
 
@@ -128,8 +129,8 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Runs {@code step} as soon as the limit on entries in flight allows another entry. The step must complete the
-     * reply that it is given, which in turn completes {@code reply}.
+     * Runs {@code step}, which proposes an entry, as soon as the limit on unapplied entries allows it. The step
+     * receives a wrapper of {@code reply}, and must complete that wrapper.
      */
     void submit(long deadlineNanos, Reply<@Nullable Object> reply, Consumer<Reply<@Nullable Object>> step) {
         synchronized (this) {
@@ -206,9 +207,9 @@ public final class ProposalThrottle {
     }
 
     /**
-     * Handles the outcome of a barrier entry. If it was applied, the earlier entries with an unknown outcome no longer
-     * count as in flight, since each is now either applied or lost. If it was refused, for example after a loss of
-     * leadership, the waiting requests fail for the same reason.
+     * Handles the outcome of a barrier, which is an empty log entry. Once it is applied, each earlier entry has been
+     * either applied or lost, and no longer counts toward the limit. If the barrier was refused, for example after a
+     * loss of leadership, the queued requests fail with the same error.
      */
     private void onBarrier(int covered, @Nullable Failure failure) {
         boolean drains;

@@ -19,9 +19,9 @@ public final class StateMachineLivenessProbe {
     private static final Duration VALIDITY = Duration.ofSeconds(5);
 
     /**
-     * The length of the wall-clock time slot that each voter gets in turn. A voter starts work that could crash or hang
-     * it only in its own slot, so that the voters do not all fail at once. The second half of each slot stays unused,
-     * to allow for clock skew.
+     * The length of a voter's time slot. The voters take turns by the wall clock, and each starts work that could crash
+     * or hang it only in its own slot. This keeps the voters from all failing at once. The second half of each slot is
+     * unused, to allow for clock skew.
      */
     private static final long SLOT_MILLIS = 2000;
 

@@ -10,10 +10,11 @@ public interface ChecksumVerificationProgressFile {
     ChecksumVerificationProgressFile NONE = new ChecksumVerificationProgressFile() {};
 
     /**
-     * The range of log entries for which a member's effects matched their checksums (digests) in the log.
+     * The range of log entries whose events, messages and timers, as computed by this member, matched the checksums in
+     * the log.
      *
-     * @param after the log index just before the range. It is 0 unless the member has accepted a digest that did not
-     *     match. In that case it is the last index that this digest covers
+     * @param after the log index just before the range. It is the last index covered by a mismatching checksum that the
+     *     member has accepted, or 0 if there is none
      * @param last the last log index in the range
      */
     record Range(long after, long last) {
@@ -30,7 +31,7 @@ public interface ChecksumVerificationProgressFile {
 
     default void write(Range agreed) {}
 
-    /** Returns a description of where the range is stored, for error messages that tell an operator what to delete. */
+    /** Returns where the verified log range is stored, for error messages that tell an operator what to delete. */
     default String location() {
         return "its data";
     }

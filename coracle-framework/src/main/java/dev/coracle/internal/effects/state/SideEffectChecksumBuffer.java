@@ -9,15 +9,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a digest (hash) of each command's effects until the leader has recorded that digest in the log. Members compare
- * digests to verify that they computed the same events, messages and timers. A digest covers each effect's ID, its
- * topic or recipient, and a timer's name and due time. It omits the payloads, whose encodings may change. The digest
- * function is part of the log format. Not thread-safe.
+ * Holds a digest (hash) of each command's effects until the leader has recorded that digest in the log. Effects are
+ * events, messages and timers. Members compare digests to verify that they computed the same effects.
+ *
+ * <p>A digest covers each effect's ID, the topic of an event, the recipient of a message, and the name and due time of
+ * a timer. It omits the payloads, whose encodings may change. The digest function is part of the log format. Not
+ * thread-safe.
  */
 final class SideEffectChecksumBuffer {
     /**
-     * The maximum number of commands whose effect digests can wait to be recorded in the log. The limit is reached only
-     * if a leader logs commands but no digests. The waiting digests are then dropped without being verified.
+     * The maximum number of buffered digests, one per command. The limit is reached only if the leader keeps appending
+     * commands without writing their digests to the log. The buffered digests are then dropped unverified.
      */
     private static final int MAX_COMMANDS = 1 << 18;
 
@@ -30,8 +32,8 @@ final class SideEffectChecksumBuffer {
     private final Deque<OfCommand> open = new ArrayDeque<>();
 
     /**
-     * The log index up to which the effects of all entries are covered by digests in the log. It is 0 until the group
-     * has switched to format level 8, which introduced digests.
+     * The log index up to which the entries' digests have been recorded in the log. It is 0 until the group has
+     * switched to format level 8, which introduced digests.
      */
     private volatile long recorded;
 
@@ -46,7 +48,7 @@ final class SideEffectChecksumBuffer {
     private boolean touched;
     private long current;
 
-    /** Returns the digest of one effect. The digest of an entry is the sum over its effects. */
+    /** Returns the digest of one event, message or timer. A log entry's digest is the sum of these digests. */
     static long of(char kind, int position, String name, long number) {
         return mix(mix(mix((long) kind << Integer.SIZE | position) + name.hashCode()) + number);
     }
@@ -74,16 +76,16 @@ final class SideEffectChecksumBuffer {
     }
 
     /**
-     * Returns whether an event, message or timer may be delivered or fired. That is allowed once the digest of the
-     * command that produced it is in the log. It is always allowed if the group does not log digests.
+     * Returns whether an event or message may be delivered, or a timer fired. This requires that the log contains the
+     * digest of the command that created it. Always returns true if the group does not use digests.
      */
     boolean covers(PendingSideEffect effect) {
         return !isOn() || effect.id().index() <= recorded;
     }
 
     /**
-     * Adds one effect's digest to the digest of the log entry that is being applied. Pass 0 to record that the
-     * application was called but produced no effects.
+     * Adds the digest of one event, message or timer to the digest of the log entry that is being applied. Pass 0 if
+     * the application's code ran but created none of these.
      */
     void add(long digest) {
         if (isOn()) {

@@ -15,8 +15,8 @@ public final class TimerNameCodec {
     private static final String OF_MALFORMED_NAME = "m";
 
     /**
-     * The name prefix of an internal timer that returns an undeliverable message to its sender. The rest of the name is
-     * the ID that the timer has as a pending effect.
+     * The name prefix of an internal timer that returns an undeliverable message to its sender. The timer's own ID
+     * follows the prefix.
      */
     static final String OF_RETURN = "r";
 

@@ -40,7 +40,7 @@ public final class GroupDeleter {
 
     /**
      * Waits for a group to deliver its pending events, messages and timers, and then deletes the group. Completes
-     * {@code reply} once the reachable hosts have stopped enough of the group's replicas.
+     * {@code reply} once the group's replicas have stopped, without waiting for unreachable hosts.
      */
     public void delete(String name, long deadlineNanos, Reply<DeletionReport> reply) {
         Request request = new Request(name, deadlineNanos, editor.bounded(deadlineNanos, reply));

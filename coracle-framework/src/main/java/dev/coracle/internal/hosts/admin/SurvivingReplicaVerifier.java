@@ -26,8 +26,8 @@ public final class SurvivingReplicaVerifier {
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * The message that refuses a recovery while a replica has entries that are not yet on disk. A recovery at that time
-     * would keep those entries, but wrongly report them as lost.
+     * The error message for a recovery that is requested while a replica has entries that are not yet on disk. The
+     * recovery is refused because it would keep those entries, yet report them as lost.
      */
     private static final String STILL_WRITING =
             "has entries that its disk has not written yet. Repeat the request in a while";

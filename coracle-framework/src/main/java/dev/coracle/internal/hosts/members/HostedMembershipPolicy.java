@@ -51,17 +51,17 @@ public record HostedMembershipPolicy(GroupCatalogue catalogue, String group, lon
     }
 
     /**
-     * Returns whether a group's catalogue row lists all of the group's current voters. A row that does not is out of
-     * date, so a replica that it lists may already have been replaced.
+     * Returns whether a group's entry in the catalogue lists all of the group's current voters. If not, the entry is
+     * outdated, and may list replicas that have already been replaced.
      */
     private static boolean listsAll(GroupMetadata row, List<Long> voters) {
         return row.replicas().stream().map(ReplicaMetadata::memberId).toList().containsAll(voters);
     }
 
     /**
-     * Returns the voter to demote in the configuration change that promotes a learner, or 0 if there is none. When a
-     * replica moves between hosts, the old replica is demoted as the new one is promoted. If both were voters in the
-     * same zone, losing that zone could cost the group its majority.
+     * Returns the voter to demote in the same configuration change that promotes a learner, or 0 if there is none. When
+     * a replica moves between hosts, the old and the new replica must not be voters at the same time. They may be in
+     * the same zone, whose loss could then cost the group its majority.
      *
      * <p>If several voters are being removed, the one most likely to fail is chosen. No voter is demoted in a group
      * with fewer than three voters, because such a group cannot survive a failure anyway.

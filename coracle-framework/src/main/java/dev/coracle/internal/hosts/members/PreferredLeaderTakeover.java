@@ -117,8 +117,8 @@ final class PreferredLeaderTakeover {
 
     private void claim(LeaderTaskContext local, List<Long> settledOrder) {
         if (!settledOrder.equals(order)) {
-            // The order of preferred leaders has changed during the delay. Restart the delay, so that leadership
-            // transfers that other hosts started under the old order can finish.
+            // The ranking of preferred leaders has changed while this replica waited to request the leadership. Wait
+            // again, so that transfers that were started under the old ranking can finish.
             busy = false;
             check(local, order);
             return;
@@ -135,8 +135,8 @@ final class PreferredLeaderTakeover {
             return;
         }
         if (local.commands().hasWrongClock()) {
-            // This member's wall clock is wrong, so as leader it would immediately transfer the leadership away. Try
-            // again later.
+            // Do not request the leadership now, but retry later. This member's wall clock is wrong, so it would give
+            // up the leadership immediately.
             end(local, settledOrder, 0);
             return;
         }

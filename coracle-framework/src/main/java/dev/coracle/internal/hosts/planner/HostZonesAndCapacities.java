@@ -42,7 +42,10 @@ public record HostZonesAndCapacities(
                         Math.max(one.bytes(), other.bytes()), Math.max(one.heapBytes(), other.heapBytes())));
     }
 
-    /** Returns a group's size. An unknown size counts as zero, so that replicas can be moved off older hosts. */
+    /**
+     * Returns a group's size, or zero if no host reports it. Hosts that run an older version report no sizes, but their
+     * replicas must still be movable.
+     */
     public GroupSize sizeOf(GroupMetadata row) {
         return reportedSize(row).orElse(new GroupSize(0, 0));
     }
@@ -80,8 +83,8 @@ public record HostZonesAndCapacities(
     }
 
     /**
-     * Returns the number of a group's replicas that count as full copies of its data. This excludes replicas on lost
-     * hosts, and the target replica of a move that is in progress or was undone.
+     * Returns the number of a group's replicas that have all of its data. Not counted are replicas on removed or
+     * unreachable non-voting hosts, and the new replica of an unfinished or aborted move.
      */
     int copies(GroupMetadata row, List<Long> voters) {
         return (int) row.replicas().stream()
@@ -140,7 +143,7 @@ public record HostZonesAndCapacities(
         return 0;
     }
 
-    /** Returns whether a host has responded and its replica of the group has not stopped. */
+    /** Returns whether a host has responded, and has not reported its replica of the group as stopped. */
     public boolean runs(long host, GroupMetadata row) {
         HostPlacementInfo profile = profiles.get(host);
         return profile != null && !profile.stopped().contains(row.id());
@@ -176,8 +179,8 @@ public record HostZonesAndCapacities(
     }
 
     /**
-     * Returns the replica count that the hosts have configured for a group type. The result is empty if some host has
-     * not responded, or if the hosts that have the type disagree.
+     * Returns the replication factor that the hosts have configured for a group type. The result is empty if a host has
+     * not responded, or if the hosts have configured different values.
      */
     Optional<Integer> agreedReplicas(List<Long> hosts, String type) {
         return profiles.keySet().containsAll(hosts)

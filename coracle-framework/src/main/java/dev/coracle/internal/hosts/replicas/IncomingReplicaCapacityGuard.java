@@ -12,12 +12,12 @@ import dev.coracle.wal.WalOptions;
 import java.io.IOException;
 
 /**
- * Stops a replica that is being moved to this host if loading the group's state is about to fill the host's heap or
- * disk. Thread-safe.
+ * Protects a host from running out of heap or disk space while a replica is being moved to it. The guard stops the
+ * replica if the group's state is about to exhaust either. Thread-safe.
  *
- * <p>The guard ends just before the replica applies the log entry that adds it to the group. At that point, the guard
- * also durably deletes its {@link ReplicaLoadingMarkerFile}. The replica cannot vote until then, so stopping it never
- * costs the group its majority.
+ * <p>The guard is disabled just before the replica applies the log entry that adds it to the group. It then durably
+ * deletes its {@link ReplicaLoadingMarkerFile}. A guarded replica cannot vote yet, so stopping it never costs the group
+ * its majority.
  */
 final class IncomingReplicaCapacityGuard implements ReplicaSizeTracker.Listener {
     /** The stop cause of a replica that was aborted for lack of heap or disk space. */

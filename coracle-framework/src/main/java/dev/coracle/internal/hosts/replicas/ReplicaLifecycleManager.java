@@ -143,7 +143,7 @@ public final class ReplicaLifecycleManager {
         }
 
         if (state.placed() == null) {
-            // Replacing the state also clears any recorded failure to create the group.
+            // Resetting the state also clears any error from an earlier attempt to create the group.
             state = wanted == null ? new ReplicaLifecycleState.Vacant() : firstState(current, wanted);
         } else if (state instanceof ReplicaLifecycleState.GivenUp && !current.isMoving(host)) {
             state = state.withoutProblem();
@@ -162,9 +162,9 @@ public final class ReplicaLifecycleManager {
     }
 
     /**
-     * Stops a replica that the catalogue no longer lists, and returns whether it has finished stopping. If it has, its
-     * files are deleted, unless a recovery will restart the group from them. If it has not, another call of
-     * {@code update} is scheduled.
+     * Stops a replica that the catalogue no longer lists. If the replica has stopped, deletes its files and returns
+     * true. The files are kept if a recovery will restart the group from them. If the replica is still stopping,
+     * schedules another {@code update} and returns false.
      */
     private boolean maybeEnd(ReplicaMetadata old, @Nullable ReplicaMetadata successor, boolean ends) {
         StartedReplica last = state.started();

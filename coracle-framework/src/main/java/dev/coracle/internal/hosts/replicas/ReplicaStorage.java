@@ -47,8 +47,8 @@ final class ReplicaStorage implements GroupStorage {
     }
 
     /**
-     * Returns true, because a hosted replica is never a permanent learner. It is meant to become a voter unless it is
-     * being removed.
+     * Always returns true, because every learner of a hosted group is meant to become a voter, unless it is being
+     * removed.
      */
     @Override
     public boolean awaitsVote() {

@@ -10,12 +10,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Delivers the catalogue states that a host may safely act on.
+ * Notifies a listener of each new state of the catalogue of groups.
  *
- * <p>No delivered state is older than one that was delivered before, even across restarts. With an older state, the
- * host could delete a replica that it must keep, or restart a deleted replica with an empty log. To ensure this, it is
- * enough to wait for the root group's log replay at startup, because that group applies an entry only after its commit
- * index is durable.
+ * <p>The listener never receives an older state than before, even across restarts. Acting on an older state, the host
+ * could delete a replica that it must keep, or restart a deleted replica with an empty log. Notifications therefore
+ * begin only after the root group has replayed its log at startup. The replay restores every state delivered earlier,
+ * because that group applies an entry only after its commit index is durable.
  */
 final class GroupCatalogueChangeNotifier {
     private final GroupCatalogue catalogue;

@@ -70,8 +70,8 @@ public final class LeaderBalancer {
     }
 
     /**
-     * Performs this host's part of balancing the cluster's leaders, at the request of another host. It covers the
-     * groups that this host leads and that run on a subset of the hosts.
+     * Rebalances the leaders of the groups that this host leads, at the request of another host. Groups that have a
+     * replica on every host are skipped.
      */
     public void balanceOwn(long deadlineNanos, Reply<Integer> reply) {
         List<HostedMembershipProtocol> own = protocols.stream()

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
  */
 public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     /**
-     * The prefix of the error message for a replica whose group type the host does not have. It must not change,
-     * because this text is the only way to recognize that error in the status of an older host.
+     * The prefix of the error message that a host reports when a group's type is not registered on it. The text must
+     * not change, because older hosts report this error in no other way.
      */
     public static final String MISSING_TYPE = "this host has no type";
 
@@ -129,9 +129,9 @@ public final class SupportedGroupTypesQuery implements GroupCreationPlanner {
     }
 
     /**
-     * Returns whether a group's status proves that the reporting host supports the group's type. The mere presence of a
-     * status is no proof, because a host also reports groups whose type it lacks. A status without a cluster ID is
-     * proof: the group does not exist yet, so the host can know it only from its own declaration.
+     * Returns whether a group's status proves that the reporting host supports the group's type. Hosts also report
+     * groups whose type they lack, so not every status does. A status without a cluster ID always does: such a group
+     * has not been created yet, so the reporting host must have declared it.
      */
     private static boolean provesType(GroupStatus group) {
         return group.clusterId() == 0

@@ -10,8 +10,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Slf4jRaftLogger implements RaftLogger {
     /**
-     * The suffix of a warning that the Raft core inherits from etcd. The warning is downgraded, because any slow start
-     * causes it and it needs no action.
+     * The end of one of the Raft core's warning messages. That warning is logged at a lower level, because any slow
+     * start causes it and it needs no action.
      */
     private static final String PENDING_CHANGES = "there are still pending configuration changes to apply";
 

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Starts an election early when the leader's process seems to have crashed, because its connection closed and a new one
- * was refused. Used only by the node's event loop.
+ * Starts an election early when the leader's process seems to have crashed. The sign of a crash is that the connection
+ * to the leader closed and a new one was refused. Used only by the node's event loop.
  *
  * <p>A refused connection is only a hint, because a proxy or firewall can cause one while the leader is alive. A
  * follower therefore acts only if the leader cannot be holding a read lease ({@link NoVotePromise#maybeRelease}). The
@@ -20,8 +20,9 @@ import java.util.stream.Stream;
  *
  * <p>To avoid split votes, the voters campaign one after another, each in its own short time slot. During the first
  * slot, all followers wait for a message from the leader. If none arrives, they forget the leader and start granting
- * pre-votes. The voters then campaign in the order of their IDs, rotated by {@code failoverRotation}. The sequence is
- * repeated a few times, because the only electable voter may have campaigned too early.
+ * pre-votes. The voters then campaign in the order of their IDs, and {@code failoverRotation} selects which voter goes
+ * first. The sequence is repeated a few times, because the only voter that can win may have campaigned before the
+ * others were ready to vote.
  *
  * <p>Campaigns can overlap if messages are slow. A voter therefore abandons its campaign if it grants a pre-vote to a
  * candidate that is earlier in the order. If no leader is elected, the normal election timeout applies.
@@ -30,9 +31,8 @@ public final class FastFailover {
     private static final int SLOTS_PER_ELECTION_TIMEOUT = 50;
 
     /**
-     * The grace period after the leader has refused a connection, in slots of 1/50 of an election timeout. A message
-     * from the leader during this period does not prove that the leader is alive, because it may have been sent just
-     * before the crash.
+     * How long after a refused connection a message from the leader still does not prove that the leader is alive. Such
+     * a message may have been sent just before the crash. The unit is 1/50 of an election timeout.
      */
     private static final int MAX_LATE_SLOTS = 10;
 
@@ -68,9 +68,9 @@ public final class FastFailover {
     private long firstId;
 
     /**
-     * Whether this node has abandoned its campaign in favor of a candidate that is earlier in the campaign order. The
-     * flag is set as soon as that candidate's pre-vote request arrives, because this node's response may be delayed by
-     * a disk write. It is cleared if the response turns out to be a rejection.
+     * Whether this node has abandoned its campaign in favor of a candidate that is earlier in the campaign order. Set
+     * when that candidate's pre-vote request arrives, rather than when this node responds, because a disk write may
+     * delay the response. Cleared if this node rejects the request.
      */
     private boolean yielded;
 
@@ -124,9 +124,9 @@ public final class FastFailover {
     }
 
     /**
-     * Resumes this node's campaign if the outgoing message rejects the pre-vote request of a candidate that is earlier
-     * in the campaign order. This node had abandoned its campaign when that request arrived; see {@link #received}.
-     * Called for each outgoing message.
+     * Called for each outgoing message. Resumes this node's campaign if the message denies a pre-vote to a candidate
+     * that is earlier in the campaign order. In {@link #received}, this node had abandoned its campaign in favor of
+     * that candidate.
      */
     public void sent(Message message) {
         if (yielded && message instanceof Message.PreVoteReply reply && reply.reject() && isLower(reply.to())) {
@@ -139,7 +139,8 @@ public final class FastFailover {
     }
 
     /**
-     * Tells whether to drop a received message because it grants a pre-vote for a campaign that this node has given up.
+     * Returns true if a received message must be dropped. This applies to pre-votes that are granted after this node
+     * has abandoned its campaign.
      */
     public boolean ignores(Message message) {
         return state == State.CAMPAIGNING

@@ -81,8 +81,8 @@ public final class Loop extends NodeAgent {
     private static final long STOPPED_REST_NANOS = 1_000_000_000;
 
     /**
-     * The number of items below which an iteration of the event loop is known to have emptied its input queues. This
-     * holds because each queue's limit on items per iteration is at least this number.
+     * If an iteration of the event loop handles fewer items than this, it has emptied all input queues. This holds
+     * because an iteration may take at least this many items from each queue.
      */
     private static final int SMALL_TURN = 256;
 
@@ -98,9 +98,8 @@ public final class Loop extends NodeAgent {
     private final long tickNanos;
 
     /**
-     * Whether {@code maxPendingBytes} exceeds {@code maxProposalBytes} by at least 1 MiB. If so, a few small requests
-     * may keep counting toward {@code maxPendingBytes} for a while after they finish. A proposal of the maximum size
-     * still fits.
+     * Whether {@code maxPendingBytes} exceeds {@code maxProposalBytes} by at least 1 MiB. With this headroom, the loop
+     * can delay releasing the bytes of a few small finished requests, and still accept a proposal of the maximum size.
      */
     private final boolean hasSpareBytes;
 
@@ -310,8 +309,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Returns whether {@link #restNanos} takes the next Raft tick into account. If it does not, the caller must run
-     * this event loop at least twice per tick interval.
+     * Returns whether the idle time that {@link #restNanos} returns ends by the next Raft tick. If not, the caller must
+     * run this event loop at least twice per tick interval.
      */
     public boolean restsUntilTick() {
         return ticks.havePhase();
@@ -325,8 +324,8 @@ public final class Loop extends NodeAgent {
     @Override
     public long restNanos(long nowNanos) {
         if (lifecycle.hasStopped()) {
-            // Ignore the batching timers. A stopped node never sends its delayed messages or proposals, so those timers
-            // would stay due and keep this thread spinning.
+            // Ignore the deadlines for sending batched messages and proposals. A stopped node never sends them, so the
+            // deadlines would stay expired and keep this thread spinning.
             return ticks.havePhase() ? STOPPED_REST_NANOS : Long.MAX_VALUE;
         }
         long rest = Math.min(
@@ -392,8 +391,9 @@ public final class Loop extends NodeAgent {
         // Hand committed entries to the state machine's thread before sending messages, so that applying and sending
         // overlap.
         applier.feed();
-        // Under load, wait longer before announcing a new commit index to followers, because a later append will
-        // probably carry it. On a thread that is shared with other nodes, that append takes longer to come.
+        // Under load, delay messages that only announce a new commit index for longer, because the next append will
+        // probably carry that index. Also do so if requests are pending and other nodes share this thread, which delays
+        // the next append.
         outbox.expectMore(overloaded
                 || (sharesThread && proposals.size() + openRequests.waiting().size() > 0));
         if (outbox.restNanos(nowNanos) == 0) {
@@ -421,9 +421,9 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Decides whether the apply thread may skip waking the event loop when it finishes tasks. Returns 1 if that has
-     * just been disallowed, and 0 otherwise. The 1 forces another iteration, which collects any task that finished
-     * without a wake-up.
+     * Decides whether the apply thread must wake the event loop when it finishes tasks. Returns 1 if wake-ups were off
+     * and are now on again, and 0 otherwise. Returning 1 makes the loop run once more, to collect tasks that finished
+     * while wake-ups were off.
      */
     private int planCollection() {
         boolean later = sharesThread
@@ -559,9 +559,9 @@ public final class Loop extends NodeAgent {
             electionPolicy.tick();
             log.resumeReads(core::entriesFetched);
             if (nodeState.isLeader() || (!writes.diskHangs() && log.readFailure() == null)) {
-                // A follower with a hung disk gets no ticks: it would campaign, but could not persist its own vote. The
-                // same applies to a follower that cannot read its log, because a campaign scans the log for
-                // configuration changes.
+                // Do not tick a follower whose disk hangs, because it would start an election but could not persist its
+                // vote. Likewise, do not tick a follower that cannot read its log, because starting an election scans
+                // the log for configuration changes.
                 core.tick();
             }
         }
@@ -662,8 +662,8 @@ public final class Loop extends NodeAgent {
     }
 
     /**
-     * Cleans up after the node has stopped. Fails all unfinished requests and frees their memory. Unless the loop
-     * shares its thread, also closes the state machine's unwritten snapshot views.
+     * Cleans up after the node has stopped. Fails all unfinished requests and frees their memory. If the loop has its
+     * own thread, also releases any state that was captured for a snapshot but never written.
      */
     @Override
     protected int afterStop() {

@@ -21,8 +21,8 @@ final class DelayedCommitUpdates {
     private static final long WAIT_NANOS = 1_000_000;
 
     /**
-     * The maximum delay for announcing a new commit index to a follower while another append is expected, which would
-     * make the announcement unnecessary. It is long enough for a commit in a process with many busy Raft groups.
+     * The maximum delay before a follower is told a new commit index, while another append that would carry the index
+     * is expected. The value exceeds the time that a commit takes in a process with many busy Raft groups.
      */
     private static final long LONG_WAIT_NANOS = 20_000_000;
 

@@ -4,20 +4,21 @@ import dev.coracle.node.internal.base.NodeSettings;
 import java.util.function.LongSupplier;
 
 /**
- * Computes how many bytes of log entries a node keeps before and after its latest snapshot. Each limit is normally
- * {@code snapshotBytes}. If many Raft groups share the disk and that setting has its default value, the limits shrink
- * with the free disk space, so that the logs cannot fill the disk. Used only by the node's event loop.
+ * Computes two limits on a node's log size: the bytes of entries kept before the latest snapshot, and the bytes allowed
+ * after it. Each limit is normally {@code snapshotBytes}. If many Raft groups share the disk and {@code snapshotBytes}
+ * was not set explicitly, the limits shrink with the free disk space, so that the logs cannot fill the disk. Used only
+ * by the node's event loop.
  */
 public final class LogAllowance {
     /**
-     * The free disk space is divided by this number to get a Raft group's log size limit. The limit applies once before
-     * and once after the group's snapshot, so the logs of 256 groups together fit into the free space.
+     * The free disk space is divided by this number to get a Raft group's log size limit. A group may use that much
+     * both before and after its latest snapshot, so the logs of 256 groups fit into the free space.
      */
     private static final int SPARE_DIVISOR = 512;
 
     /**
-     * The smallest amount of new log data, in bytes, that triggers a snapshot. If the log size limit computed from the
-     * free disk space is below this value, entries that a snapshot covers are not kept at all.
+     * The minimum amount of log data between two snapshots, in bytes. If a group's share of the free disk space is
+     * smaller than this, the group keeps no entries from before its latest snapshot.
      */
     private static final long MIN_BYTES = 64 << 10;
 
@@ -46,7 +47,7 @@ public final class LogAllowance {
         }
     }
 
-    /** Returns how many bytes of the log entries that the latest snapshot already covers may be kept. */
+    /** Returns how many bytes of log entries may be kept from before the latest snapshot. */
     long beforeSnapshot() {
         return bytes;
     }

@@ -4,8 +4,8 @@ import dev.coracle.store.Span;
 import dev.coracle.store.internal.model.Request;
 
 /**
- * The kinds of long-poll queries. A member limits the number of waiting polls of each kind separately, so that watches
- * cannot crowd out lock waiters. The limits are measured in slots, called "places" in the code.
+ * The kinds of long-poll queries. A member has a separate limit for the waiting polls of each kind, so that watches
+ * cannot crowd out lock waiters. A limit is a number of slots, and each waiting poll takes at least one slot.
  */
 public enum LongPollKind {
     WAITERS(16_384),
@@ -36,7 +36,7 @@ public enum LongPollKind {
         return question instanceof Request.AwaitTurn ? WAITERS : WATCHES;
     }
 
-    /** Returns the number of slots that an {@code AwaitTurn} or {@code AwaitChanges} query takes. */
+    /** Returns how much a long poll counts toward the member's limit on waiting polls. Long keys count extra. */
     public static int placesOf(Request question) {
         int bytes = question instanceof Request.AwaitTurn turn
                 ? bytesOf(turn.queue()) + turn.key().size()

@@ -41,8 +41,8 @@ public final class StoreCallTracer {
         StoreCallTrace call = new StoreCallTrace(trace);
         try {
             CompletableFuture<T> result = StoreCallTrace.within(call, begin);
-            // If the result wraps an internal future, end the trace when that one completes. The wrapper also runs the
-            // application's callbacks, which could delay the end of the trace.
+            // If the result wraps an internal future, end the trace when the internal future completes. Waiting for the
+            // wrapper could add the time of the application's callbacks to the trace.
             scheduler.whenDone(
                     result instanceof StoreResultFuture<T> shown ? shown.outcome : result,
                     (value, failure) -> call.end(

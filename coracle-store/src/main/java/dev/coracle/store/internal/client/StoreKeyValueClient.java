@@ -52,8 +52,8 @@ public final class StoreKeyValueClient implements Keys {
     }
 
     /**
-     * Returns an instance for listing locks. It reports no traces, because each listing takes many reads, and status
-     * pages list the locks regularly.
+     * Returns an instance for listing locks. Its reads are not traced, because status pages list the locks regularly
+     * and each listing would produce many traces.
      */
     public static Keys forDirectory(StoreRequestSender requests, WatchManager watches) {
         return new StoreKeyValueClient(requests, watches, false, new StoreCallTracer(null, requests.scheduler()));

@@ -249,8 +249,8 @@ final class PrefixBasedStoreMap<V> implements StoreMap<V> {
     @Override
     public Watch watch(Listener<V> listener) {
         Objects.requireNonNull(listener, "listener");
-        // Check before each event whether the watch has ended, because the listener may close the watch in the middle
-        // of a revision.
+        // The listener may close the watch between two events of the same revision, so check before each event whether
+        // the watch has ended.
         AtomicReference<Future<?>> ended = new AtomicReference<>(new CompletableFuture<>());
         Watch watch = watches.mirror(Span.prefix(prefix), entries -> listener.onContent(mapOf(entries)), events -> {
             for (Event event : events) {

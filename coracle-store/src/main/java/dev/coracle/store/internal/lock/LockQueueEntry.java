@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class LockQueueEntry {
     final ProcessLease lease;
 
-    /** The key that is stored while the lock is held. */
+    /** The key that represents this entry in the store while it holds the lock. */
     final ByteString key;
 
     /** The key that is stored while waiting for the lock. It differs from {@link #key} only for a semaphore. */
@@ -44,8 +44,8 @@ final class LockQueueEntry {
     private final LockRequestThrottle deletes;
 
     /**
-     * Completes with true if this entry's key was written to the store, and with false otherwise. It completes only
-     * once no delayed write of the key can still be applied, or once the lease has been abandoned.
+     * Completes with whether this entry's key was written to the store. If the write's outcome is unknown, this future
+     * completes with false only after the lease has been abandoned, so that a late write expires with the lease.
      */
     private final CompletableFuture<Boolean> placed = new CompletableFuture<>();
 
@@ -120,8 +120,8 @@ final class LockQueueEntry {
             return;
         }
         if (StoreExceptionFactory.isUnknown(failure)) {
-            // The put may still be applied later, even after a delete of its key. Abandon the lease, so that the key
-            // expires with it in any case.
+            // The put's outcome is unknown, so it could still be applied after this process has deleted the key.
+            // Abandon the lease, so that such a key expires with the lease.
             lease.abandon("the outcome of another attempt on its lease is unknown");
         } else if (StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
             lease.abandon(ProcessLease.ENDED);
@@ -154,7 +154,7 @@ final class LockQueueEntry {
                     ? requests.traces().of(RequestObserver.Kind.UNLOCK, this::withdraw)
                     : withdrawn;
         } finally {
-            // Delete the key even if the tracing code above has thrown an OutOfMemoryError.
+            // Delete the key even if tracing has thrown, for example an OutOfMemoryError.
             var unused = withdraw();
         }
     }

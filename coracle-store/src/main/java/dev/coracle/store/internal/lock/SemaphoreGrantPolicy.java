@@ -96,9 +96,9 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
     }
 
     /**
-     * Checks whether a permit appears to be free, before a call with a zero timeout writes its key. Such a call must
-     * delete its key again if it finds no free permit. Without this check, many such short-lived keys could keep each
-     * other from acquiring free permits.
+     * Checks whether a permit appears to be free, without joining the queue. An acquisition with a zero timeout calls
+     * this first. Otherwise many such acquisitions would briefly join the queue, and their keys could keep each other
+     * from getting free permits.
      */
     @Override
     public CompletableFuture<Boolean> mayBeFree() {
@@ -220,8 +220,8 @@ final class SemaphoreGrantPolicy implements LockGrantPolicy {
                 } else if (room == 1) {
                     take();
                 } else {
-                    // The polled range includes this waiter's own key, so the poll also ends if this waiter leaves the
-                    // queue.
+                    // Wait for a change to the semaphore's keys. This waiter's own key is among them, so the wait also
+                    // ends if this waiter leaves the queue.
                     Request.Cursor next = new Request.Cursor(claim.lease.clusterId, result.revision() + 1, 0);
                     step(requests.polls().poll(new Request.AwaitChanges(agreeing, next)), changes -> awaitRoom());
                 }

@@ -69,7 +69,7 @@ final class LocalQueryRouter {
         this.world = world;
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // The nested future is not ignored, but chained into the result.
+    @SuppressWarnings("FutureReturnValueIgnored") // Safe: the inner future is chained into the returned one.
     CompletableFuture<StoreResponse> ask(Request.Question question, Duration timeout) {
         if (behind) {
             return raft.query(question, timeout);
@@ -140,7 +140,10 @@ final class LocalQueryRouter {
         return behind;
     }
 
-    /** Probes whether the member keeps up, if it was lagging, is suspected of lagging, or has waiting polls. */
+    /**
+     * Tests with a linearizable read whether the member is lagging. The test runs only if the member was lagging, is
+     * suspected of it, or has waiting long polls.
+     */
     void tick(long nowNanos) {
         Probe last = probe;
         if (last != null) {
@@ -150,8 +153,8 @@ final class LocalQueryRouter {
             if (nowNanos - last.sentNanos < waitNanos) {
                 return;
             }
-            // A failed probe read does not mean that this member is lagging if an election took place meanwhile. It is
-            // also ignored on the leader, which has no other member to send its queries to.
+            // Do not count a failed probe read as lag if an election took place meanwhile. Do not count it on the
+            // leader either, because the leader has no other member to send its queries to.
             boolean failed = last.read.isCompletedExceptionally() && !raft.isLeader();
             setBehind(failed
                     && (behind || (raft.term() == last.term && raft.leader().isPresent())));

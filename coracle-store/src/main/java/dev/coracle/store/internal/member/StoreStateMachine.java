@@ -36,8 +36,9 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     private final HeapAdmissionGate gate;
 
     /**
-     * The latest state of the store. The applier thread passes each new state to the waiting queries before it sets
-     * this field. Those queries therefore already know the cluster ID when this field makes the store ready.
+     * The latest state of the store. The applier thread sets this field only after it has passed the new state to the
+     * waiting queries. This order ensures that the queries know the cluster ID before the store reports that it is
+     * ready.
      */
     private volatile StoreState state = StoreState.empty();
 
@@ -68,8 +69,8 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     }
 
     /**
-     * Sets the cluster ID and the query handler once the member has started. The store serves requests as soon as its
-     * replicated state has the same cluster ID.
+     * Sets this member's cluster ID and the query handler, once the member has started. The store serves requests as
+     * soon as the cluster ID in its replicated state equals {@code cluster}.
      */
     void open(long cluster, StoreQueryHandler answers) {
         questions = answers;
@@ -144,9 +145,9 @@ public final class StoreStateMachine implements QueryableStateMachine<Request, S
     }
 
     /**
-     * Returns the request to apply for a log entry. If the request has fields that this version does not know, the
-     * result depends on the entry's format level. In an older format the fields are dropped, because the leader that
-     * accepted the request ignored them too. In a newer format this method throws.
+     * Returns the request to apply for a log entry, after checking it for fields that this version does not know. If
+     * the entry's format level is below {@code STRICT_LEVEL}, such fields are dropped, because the leader that accepted
+     * the request ignored them too. From that level on, they make this method throw.
      */
     private static Request applicable(Request request, EntryInfo entry) {
         if (!(request instanceof Request.Partial partial)) {

@@ -21,8 +21,8 @@ public final class Releases {
     private static final int EARLY_COMMANDS = 16;
 
     /**
-     * The feature level (a version number of Coracle's own features) that some simulated commands require. Level 5 is
-     * chosen to test the separate format in which a cluster stores that level.
+     * The version of Coracle's data format (format level) that some simulated commands require. Level 5 is used because
+     * a cluster stores that level in a special encoding, which needs testing.
      */
     private static final int LEVEL = 5;
 
@@ -35,8 +35,9 @@ public final class Releases {
     private int requests;
 
     /**
-     * The highest application version that any applied command has required. The cluster has thus been upgraded to this
-     * version, so later commands that require it must succeed whenever a majority is healthy.
+     * The highest application version that any applied command has required. Applying that command proves that the
+     * cluster supports this version. Later commands that require it must therefore succeed whenever a majority is
+     * healthy.
      */
     private int used;
 
@@ -68,10 +69,10 @@ public final class Releases {
     }
 
     /**
-     * Simulates the release of a new application version, which each member runs from its next start on. If no applied
-     * command has required the previously released version yet, that version number is reused.
+     * Simulates the release of a new application version, which each member runs from its next start on. The new
+     * version number is one more than the highest that any applied command has required.
      *
-     * @param withLevel whether commands of the new version, and of later versions, also need the Coracle feature level
+     * @param withLevel whether commands of the new version, and of later versions, also need Coracle's format level
      *     {@link #LEVEL}
      * @param firstUse runs inside {@code apply}, when the first command of the new version is applied
      */

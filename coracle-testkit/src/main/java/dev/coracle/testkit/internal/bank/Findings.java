@@ -10,12 +10,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the invariant violations of the simulated bank that cannot resolve themselves later. Guarded by the
+ * Collects the simulated bank's permanent invariant violations, which waiting cannot resolve. Guarded by the
  * {@link Audit}.
  *
- * <p>While a deliberately faulty release is deployed, violations that concern payments are not reported yet. A group
- * reports a warning if its leader has run the faulty release. The payments that such a group booked during that
- * deployment are then excluded from the audit.
+ * <p>While the test deploys a deliberately faulty release, violations that concern payments are held back. If a group's
+ * leader has run that release, the group reports a warning. The payments that the group booked during the deployment
+ * are then excluded from the audit.
  */
 final class Findings {
     private record Finding(@Nullable Payment payment, String text) {}

@@ -36,9 +36,9 @@ final class Transfers {
     }
 
     /**
-     * Records Coracle's report that messages from {@code sender} to {@code recipient} are missing. This may affect
-     * unfinished payments from the sender to the recipient. It may also affect payments in the opposite direction,
-     * because the sender may have been returning them.
+     * Records that Coracle has reported lost messages from {@code sender} to {@code recipient}. The loss may affect
+     * unfinished payments in that direction. It may also affect payments in the opposite direction, because a lost
+     * message may have been the refund of such a payment.
      */
     void onGap(String sender, String recipient) {
         Set<Booking> present = presentLines();
@@ -61,8 +61,8 @@ final class Transfers {
     }
 
     /**
-     * Records that undelivered messages of {@code group} were dropped when the group was deleted. Those messages may
-     * have been returning payments to the groups that had sent them.
+     * Records that {@code group} was deleted with undelivered outgoing messages. Those messages may have been refunds
+     * of payments that other groups had sent to it.
      */
     void onMessagesDropped(String group, Predicate<String> isAddressee) {
         Set<Booking> present = presentLines();
@@ -108,8 +108,8 @@ final class Transfers {
                             .anyMatch(line ->
                                     !line.isRefund() && (ledger.isOfClosedAccount(line) || ledger.wasDeleted(line)));
         }
-        // A debit normally has exactly one credit or refund. It can have both if the recipient credited the payment,
-        // was deleted, and was then restored. The deletion causes a refund that is marked as doubtful.
+        // A debit normally has either one credit or one refund. It can have both if the recipient credited the payment,
+        // was deleted, and was then restored, because the deletion causes a refund of the kind DOUBTFUL_REFUND.
         return now.size() == 1
                 || (now.size() == 2
                         && now.stream().anyMatch(line -> line.kind() == Booking.Kind.DOUBTFUL_REFUND)

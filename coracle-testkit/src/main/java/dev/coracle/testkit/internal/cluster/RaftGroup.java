@@ -136,7 +136,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
         return "";
     }
 
-    /** Called when the node on a host has published a new view. */
+    /** Called when the status of the Raft node on a host has changed. */
     void onChanged(int host) {}
 
     abstract DurableLog openLog(int host, DurableLog.Listener listener);
@@ -366,8 +366,8 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the IDs of all members that have ever been voters, except those that some member has seen being removed
-     * or demoted.
+     * Returns the IDs of all members that have ever been voters. A member is left out once any node has applied its
+     * removal or demotion.
      */
     public List<Long> unremovedVoters() {
         return everVoted.stream().filter(id -> !lostVote.contains(id)).toList();
@@ -432,7 +432,7 @@ public abstract class RaftGroup<C, R extends @Nullable Object> {
     }
 
     /** Checks a member's invariants. Called each time that the member's process has run a task. */
-    @SuppressWarnings("ReferenceEquality") // Views are compared by identity: each change publishes a new one.
+    @SuppressWarnings("ReferenceEquality") // Safe: each change publishes a new NodeView instance.
     void afterTurn(int host, SimProcess process) {
         RaftNode node = node(host);
         if (node == null) {

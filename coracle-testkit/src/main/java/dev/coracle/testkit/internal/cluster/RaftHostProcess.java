@@ -44,7 +44,7 @@ public final class RaftHostProcess {
         startedIds.add(started.id());
     }
 
-    /** Returns true unless this host has finished starting at least once with its current host ID. */
+    /** Returns whether this host has never completed a start with its current host ID. */
     boolean isNew() {
         return root == null || !startedIds.contains(root.id());
     }

@@ -68,8 +68,8 @@ public final class StoreProcesses {
     }
 
     /**
-     * Starts new remote client processes to replace those that have ended. First kills each client that knows none of
-     * the addresses of {@code members}, because such a client can no longer reach the cluster.
+     * Starts new remote client processes to replace those that have ended. Also kills and replaces each client that was
+     * configured with none of the current members' addresses, because it can no longer reach the cluster.
      */
     public void replaceConnected(List<Member> members) {
         List<String> addresses = members.stream().map(Member::address).toList();

@@ -5,8 +5,9 @@ import dev.coracle.effects.Returned;
 import java.util.Optional;
 
 /**
- * Describes the groups of an effects simulation. Groups are numbered from 0: first the shards, and then one group that
- * only receives messages and has no effects of its own. A standalone member counts as one shard that sends no messages.
+ * Describes the Raft groups in a simulation of events, messages and timers. The groups are numbered from 0. The shards
+ * come first, followed by one group that only receives messages. A standalone member counts as one shard that sends no
+ * messages.
  *
  * @param shards the number of shards, or 0 for a standalone member
  */
@@ -16,7 +17,7 @@ public record Layout(int shards) {
 
     private static final Recipient<Order> SET = new Recipient<>(SHARDS, SHARDS, Order.CODEC, order -> 0, -1);
 
-    /** Returns the number of groups. Only the first {@link #active} of them produce events, messages or timers. */
+    /** Returns the number of groups, including any group that only receives messages. */
     public int groups() {
         return shards + 1;
     }
@@ -30,8 +31,8 @@ public record Layout(int shards) {
     }
 
     /**
-     * Returns the message recipient for a group number. A shard's number is used as the key hash, which routes to that
-     * shard.
+     * Returns the recipient that addresses the group with the given number. To address a shard, it uses the shard's
+     * number as the key hash.
      */
     Recipient<Order> recipient(int group) {
         return group == shards

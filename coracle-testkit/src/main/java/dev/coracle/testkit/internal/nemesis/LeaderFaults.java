@@ -68,9 +68,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Tests whether the former leader on host {@code old} gives stale answers. After a random delay of up to
-     * {@code nanos}, sends requests to the current leader. Soon afterwards sends reads to the former leader, which may
-     * wrongly believe that it still leads.
+     * Tests whether the former leader on host {@code old} serves stale reads. After a random delay of up to
+     * {@code nanos}, clients send requests to the current leader. Soon afterward they read from the former leader,
+     * which may believe that it still leads.
      */
     private void probeOldLeader(int old, long nanos, SplittableRandom random) {
         SplittableRandom probeRandom = random.split();
@@ -173,9 +173,9 @@ final class LeaderFaults {
     }
 
     /**
-     * Tests for stale reads from a leader that the other members believe to be dead. First sends reads to the leader,
-     * so that it may acquire a leader lease. Then makes the other members' connections to the leader fail as refused,
-     * as if its process had ended. Soon afterwards, clients read from that leader again.
+     * Tests for stale reads from a leader that the other members believe to be dead. Clients first read from the
+     * leader, so that it may acquire a lease. The other members then get "connection refused" from the leader, as if
+     * its process had ended. Soon afterward, clients read from that leader again.
      */
     void refuseConnections(int leader, SplittableRandom random) {
         extraClients.readAll(leader);

@@ -56,8 +56,9 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
     }
 
     /**
-     * Tests that deleting a group does not return a message to its sender twice. Sends the tenant group a message that
-     * it refuses and returns, while all of its delivery acknowledgments are dropped. Then deletes the tenant group.
+     * Tests that deleting a group does not return a message to its sender a second time. The test drops the tenant
+     * group's delivery acknowledgments, so that the sender considers its message undelivered. It sends a message that
+     * the tenant refuses and returns, and then deletes the tenant.
      */
     private void deleteAfterReturn(String tenant, SplittableRandom random) {
         String sender = Groups.any(business.declaredGroups(), random);

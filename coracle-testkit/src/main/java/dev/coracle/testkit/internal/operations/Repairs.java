@@ -50,9 +50,9 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
     }
 
     /**
-     * Repairs a group after a new release has changed which events, messages or timers the logged commands produce.
-     * Replicas that detect such a change stop delivering them. As Coracle's documentation prescribes, this method takes
-     * snapshots on the other replicas and then repairs each affected replica.
+     * Repairs a group after a new release has changed the events, messages or timers that old log entries produce. A
+     * replica that detects such a change suspends their delivery. This method follows the documented procedure: it
+     * takes snapshots on the unaffected replicas, and then repairs each affected one.
      */
     void renew(String group, SplittableRandom random) {
         waiting.untilNone("renewing " + group, () -> {
@@ -111,8 +111,8 @@ record Repairs(Site site, Fleet fleet, Waiting waiting, Reports reports) {
     }
 
     /**
-     * Damages the given replicas. Takes a snapshot of each first, because an in-memory replica can fail to load its
-     * state only when it reads a snapshot.
+     * Damages the given replicas, so that they fail to load their state. Each takes a snapshot first, because an
+     * in-memory replica without a snapshot has no state to load.
      */
     private void damage(List<Fleet.Sighting> replicas) {
         for (Fleet.Sighting replica : replicas) {

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The application of one hosted group, with its clients and the calls that inspect it. */
+/** Bundles one hosted group's simulated application, its clients, and the checks of its status and backups. */
 final class GroupLoad<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     private final HostedGroup<Numbered<C>, Numbered<R>> group;
     private final Workload<C, R, S> workload;

@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class HarmfulRequest<C, R extends @Nullable Object> {
     /**
-     * The timeout of a request that hangs each member that runs it. A client must not carry such a request from member
-     * to member. The timeout is long enough for a faulty client to reach three members, so that the check notices.
+     * The timeout of a request that makes any member hang that runs it. A correct client does not retry such a request
+     * on other members. The timeout gives a faulty client time to try three members, so that the test detects the
+     * retries.
      */
     static final Duration TIMEOUT = Duration.ofMillis(2_500);
 
@@ -57,16 +58,16 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
         RaftClient<Numbered<C>, Numbered<R>> openClient(boolean repeatLostQueries);
 
         /**
-         * Returns a client that may run inside a member's process. Use it only for a query that crashes no process,
-         * because the crash could end the client too.
+         * Returns a client that may share a process with a member. Do not use it for a query that crashes the member's
+         * process, because that could kill the client too.
          */
         default RaftClient<Numbered<C>, Numbered<R>> anyClient() {
             return openClient(true);
         }
 
         /**
-         * Opens a client and requests a backup, or a state verification if {@code backup} is false. Closes the client
-         * after waiting for at most {@link #TIMEOUT}.
+         * Opens a client, and requests a backup if {@code backup} is true, or else a comparison of the members' states.
+         * Waits for at most {@link #TIMEOUT}, and then closes the client.
          */
         void pin(boolean backup);
     }
@@ -129,8 +130,8 @@ final class HarmfulRequest<C, R extends @Nullable Object> {
             boolean hangs = random.nextInt(3) > 0;
             members.forEach(member -> member.allowHarm(cluster.name(), () -> {
                 if (PINNING_CALLS.stream().noneMatch(member::wasCalled)) {
-                    // No backup or verification request has reached this member, so it is taking a routine snapshot. A
-                    // routine snapshot must not hang or throw.
+                    // This is a routine snapshot, because no backup or verification request has reached this member.
+                    // Inject no hang or exception into it.
                     return;
                 }
                 if (!hangs) {

@@ -113,7 +113,7 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
     /**
      * Sets up the run.
      *
-     * @param places whether each group has a replication factor instead of running on all hosts
+     * @param places true to place each group on a subset of the hosts; false to run every group on all hosts
      */
     public HostRun(
             Supplier<? extends Workload<C, R, S>> workloads,
@@ -280,8 +280,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
             requireLeadersSpread();
         }
         steps.compareStates();
-        // Run at most one final scenario, and only for some seeds. A scenario spends most of its time waiting, and
-        // takes longer than all the fault injection of a small run.
+        // Finish with at most one extra scenario, such as a rollout, and only for some seeds. A scenario is expensive:
+        // it takes longer than all the fault injection of a small run.
         SplittableRandom last = new SplittableRandom(~seed);
         if (moves != null) {
             moves.loseZone();
@@ -305,8 +305,8 @@ public final class HostRun<C, R extends @Nullable Object, S extends StateMachine
                     processes.time().compareTo(end) < 0,
                     "the last queries are not answered: " + cluster);
             processes.run(RunSteps.STEP);
-            // Recover the cluster again in each iteration. A replica verifies its checkpoint in the background, so it
-            // may detect damage even after it has caught up.
+            // Repair the cluster again in each iteration, because new damage may be found. A replica verifies its
+            // checkpoint in the background, even after it has caught up.
             steps.recover(processes.time().plus(Timing.RECOVERY_LIMIT).toNanos());
         }
         if (triesStaleName) {

@@ -238,8 +238,9 @@ final class Inspections<C, R extends @Nullable Object> {
         long applied = node == null ? 0 : node.view().applied();
         Clock clock = processes.host(host).clock();
         long leaderlessNanos = clock.nanoTime() + WITHOUT_LEADER_NANOS;
-        // The log index that the snapshot must cover even if there is no leader. This is the member's applied index, or
-        // 0 once its process has ended, because a restarted member may have forgotten its latest commit index.
+        // The minimum log index that the snapshot must cover, even without a leader. This is the member's applied
+        // index. If the member's process has ended, it is 0 instead, because a restarted member may have lost its
+        // latest commit index.
         LongSupplier known = () -> process.hasEnded() ? 0 : applied;
         int way = client == null ? 2 * random.nextInt(2) : random.nextInt(4);
         CompletableFuture<Long> covered = switch (way) {

@@ -35,7 +35,7 @@ final class StallTrial {
     private static final Duration TTL = Duration.ofSeconds(2);
 
     /**
-     * The time limit for the store calls in this test. It is long enough for a process to notice that its member is
+     * The time limit for the store calls in this test. It gives a process time to notice that the member it runs is
      * lagging, and then to check whether it still holds its locks.
      */
     private static final Duration LIMIT = TTL.multipliedBy(2);
@@ -84,8 +84,8 @@ final class StallTrial {
         stall(processes.host(follower.getAsInt()), faults.get(random.nextInt(faults.size())));
         World.Threads threads = healthy.process().world().threads();
         users.start(healthy, "writes", store -> {
-            // Write more than fits in the current log segment. Even on a full disk, the follower could still append to
-            // that segment, and so would not stall.
+            // Write enough to overflow the follower's current log segment. Until the follower needs a new segment, a
+            // full disk does not stall it.
             threads.await(store.keys().put(Op.put("filler", "x".repeat(40_000))));
             threads.await(store.locks().free("freed", held.get(1).token()));
             threads.await(store.keys().put(Op.put("watched", "")));

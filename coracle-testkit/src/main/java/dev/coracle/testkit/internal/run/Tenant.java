@@ -66,8 +66,8 @@ final class Tenant implements ActiveStateMachine<String, String>, QueryableState
     }
 
     /**
-     * Applies a command. A command is either a mark to store, or {@code send RECIPIENT MARK}, which sends the mark to
-     * another group.
+     * Applies a command. A single word is added to this group's set. The command {@code send RECIPIENT WORD} sends the
+     * word to another group.
      */
     @Override
     public String apply(String command, Effects<String> effects) {

@@ -230,8 +230,7 @@ public final class WorkloadRun<C, R extends @Nullable Object, S extends StateMac
 
     private boolean canBeReadEverywhere() {
         for (int host = 0; host < processes.hosts(); host++) {
-            // Query only current members. A removed member may still be running, unaware of its removal, and need not
-            // answer.
+            // Query only current members. A removed member may still be running, but is not required to respond.
             if (operator.isMember(host) && !clients.askLastQueries(host)) {
                 return false;
             }

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Sets the wall clock of the current or the next leader wrong by a year. The cluster must be healthy, so that a
- * majority of correct clocks can overrule the wrong one.
+ * A test that makes the wall clock of the current or next leader wrong by one year. The cluster must be healthy, so
+ * that the majority of members with correct clocks can overrule the wrong clock.
  */
 record WrongClockTrial(EffectsShape shape, EffectsLoad load, Receiver receiver) {
     private static final Duration ERROR = Duration.ofDays(365);

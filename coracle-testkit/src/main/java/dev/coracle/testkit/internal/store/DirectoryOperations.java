@@ -139,8 +139,8 @@ final class DirectoryOperations {
 
     /**
      * Checks that the holder of a forcibly released lock notices the loss within three quarters of the lease's TTL. The
-     * store promises half the TTL, and the extra quarter allows for clock drift and one lost read. The check is
-     * abandoned if a test read is slow, because the holder's process may then be disconnected.
+     * store guarantees half the TTL, and the extra quarter allows for clock drift and one lost read. Meanwhile this
+     * method reads from the store, and skips the check if a read is slow, because the holder may be disconnected.
      */
     private void awaitLoss(User user, Hold hold, SplittableRandom random) throws InterruptedException {
         Duration ttl = rules.ttl();

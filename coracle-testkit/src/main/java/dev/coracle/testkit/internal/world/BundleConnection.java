@@ -80,9 +80,8 @@ final class BundleConnection implements OutgoingCalls.Link {
     }
 
     /**
-     * Sends a request, or returns null if the connection no longer accepts requests. In the simulation, a caller
-     * notices immediately that the peer's port has closed. The first request after the peer is killed is therefore
-     * never sent and can be retried, instead of having an unknown outcome.
+     * Sends a request, or returns null if the connection no longer accepts requests. Unlike on a real network, a killed
+     * peer is noticed immediately. A request to such a peer is therefore not sent at all, and can safely be retried.
      */
     @Nullable
     CompletableFuture<byte[]> call(CallRequest request, Duration timeout) {

@@ -38,7 +38,9 @@ final class GroupNetwork implements Network {
     private final Transport transport = new GroupTransport();
     private final List<SnapshotTransfer> incoming = new ArrayList<>();
 
-    /** For each peer process, the ID of its member that most recently exchanged a message with this member. */
+    /**
+     * Maps each peer process to the ID of this group's member in that process, as learned from the most recent message.
+     */
     private final Map<Long, Long> contacts = new HashMap<>();
 
     private Transport.@Nullable Inbound inbound;
@@ -100,8 +102,8 @@ final class GroupNetwork implements Network {
     }
 
     /**
-     * Delivers a transport event about a peer process to this group's node. The callback is given the ID of this
-     * group's member in that process.
+     * Delivers a transport event about a peer process to the local Raft node. {@code news} receives the member ID that
+     * the peer has in this group.
      */
     void tellOf(long peer, ObjLongConsumer<Transport.Inbound> news) {
         Long member = isRoot ? Long.valueOf(peer) : contacts.get(peer);
@@ -258,8 +260,8 @@ final class GroupNetwork implements Network {
             }
             network.events().after(network.delay(), () -> {
                 Endpoint target = network.listening(address);
-                // A note is a small message between members that is not part of Raft. Notes use the same connection as
-                // Raft messages, so deliver the note only if the peer accepts that connection's handshake.
+                // Deliver the note (a small non-Raft message) only if the peer would accept a handshake, because notes
+                // use the same connection as Raft messages.
                 if (target != null
                         && !endpoint.isCutFrom(address)
                         && endpoint.shakeHands(target, endpoint.peerOf(to))) {

@@ -301,8 +301,8 @@ public final class Processes implements AutoCloseable {
     }
 
     /**
-     * Records that an invariant was violated, without throwing. Once the current simulated event has finished, the
-     * method that is advancing the time throws the first violation recorded.
+     * Records an invariant violation without throwing. The first recorded violation is thrown after the current
+     * simulated event, by the method that is running the simulation.
      */
     public void violated(Invariant invariant, String text) {
         violated(invariant, text, null);

@@ -31,12 +31,15 @@ import org.jspecify.annotations.Nullable;
  * state machine.
  */
 public final class SnapshotReception {
-    /** Extra room for small metadata files when a host's disk space is limited. It is too small for a data file. */
+    /**
+     * The bytes added to a host's disk space limit for small metadata files. The amount is too small to fit an extra
+     * data file.
+     */
     private static final int SLACK_BYTES = 400;
 
     /**
-     * How long a member has to free disk space after all faults have ended. Only after this time is it an error if an
-     * incoming snapshot does not fit.
+     * How long a member has to free disk space after all faults have ended. After this time, the test fails if an
+     * incoming snapshot does not fit on the disk.
      */
     private static final long GRACE_NANOS = 100 * Timing.ELECTION_NANOS;
 
@@ -65,10 +68,7 @@ public final class SnapshotReception {
      */
     private @Nullable Path unrecorded;
 
-    /**
-     * The ID of the group that owns the file {@code unrecorded}. It may differ from the group that a later fault
-     * targets.
-     */
+    /** The ID of the group whose snapshot installation was interrupted, leaving the file {@code unrecorded} behind. */
     private long unrecordedGroup;
 
     private long faultsEndedNanos = Long.MAX_VALUE;

@@ -49,7 +49,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** The preface of a snapshot transfer. */
     public static final byte[] SNAPSHOT = "Coracle\3".getBytes(StandardCharsets.US_ASCII);
 
-    /** The kind of frame that carries a message of the call. */
+    /** The frame type for an ordinary request or response message. */
     static final byte MESSAGE = 0;
 
     /**

@@ -50,7 +50,7 @@ public final class ProtocolDetector {
     /** The HTTP/2 connection preface (RFC 9113 §3.4). */
     private static final byte[] HTTP2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    /** A TLS record with a handshake, major version 3 (RFC 8446 §5.1). */
+    /** The first bytes of a TLS connection: record type 22 (handshake) and major version 3 (RFC 8446 §5.1). */
     private static final byte[] TLS = {22, 3};
 
     private static final long ACCEPT_PAUSE_MILLIS = 2;
@@ -69,8 +69,8 @@ public final class ProtocolDetector {
     /**
      * Creates a detector for one port.
      *
-     * @param tls the TLS settings for connections that use Coracle's own framed protocol; null if the port is plaintext
-     *     or the credentials cannot be read
+     * @param tls the TLS settings for connections that use Coracle's own framed protocol instead of gRPC. Null if the
+     *     port is plaintext, or if no certificates can be extracted from the gRPC credentials
      * @param encrypted whether the port uses TLS
      * @param framed the services that are available over the framed protocol, possibly none. Their connection prefaces
      *     must all have the same length
@@ -234,7 +234,7 @@ public final class ProtocolDetector {
 
         /** Returns the service whose connection preface matches the bytes received so far, or null if there is none. */
         private @Nullable FramedService matchService(ByteBuf in, @Nullable SslHandler tlsHandler) {
-            // A TLS port accepts frames only inside TLS.
+            // On a TLS port, match a preface only in the decrypted bytes.
             if ((tls == null) == (tlsHandler == null)) {
                 for (FramedService service : framed) {
                     if (matchesPrefix(in, service.preface())) {
@@ -273,8 +273,8 @@ public final class ProtocolDetector {
                     caller.place().spoke();
                     if (matchesPrefix(in, FrameConnection.CALLS)
                             && !caller.place().admitClient(false)) {
-                        // No more client connections are admitted, so close this one. The caller then falls back to
-                        // gRPC, and may already have a gRPC connection that was admitted.
+                        // The limit on client connections has been reached, so close this one. The caller then falls
+                        // back to gRPC, for which it may already have an open connection.
                         in.skipBytes(in.readableBytes());
                         ChannelFuture unused = channel.close();
                         return;

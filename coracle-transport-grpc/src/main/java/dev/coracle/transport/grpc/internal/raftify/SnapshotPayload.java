@@ -36,7 +36,8 @@ final class SnapshotPayload implements Payload {
         dataSize = Math.toIntExact(source.size());
         metadata = codec.snapshots().encode(message.snapshot());
         byte[] whole = codec.messages().encode(message);
-        // The snapshot is the last field of the encoded message, so cutting it off the end leaves all other fields.
+        // The snapshot is the last field of the encoded message. Truncate the encoding before that field, to get only
+        // the other fields.
         int snapshotSize = CodedOutputStream.computeTagSize(SNAPSHOT_FIELD)
                 + CodedOutputStream.computeUInt32SizeNoTag(metadata.length)
                 + metadata.length;

@@ -64,8 +64,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     private @Nullable SnapshotReader reader;
 
     /**
-     * The number of bytes that the receiver already had at the start of the last attempt that it accepted, or -1 if it
-     * has accepted none.
+     * The offset at which the transfer last started or resumed: the number of bytes that the receiver said it already
+     * had. It is -1 until the receiver has accepted a connection.
      */
     private long heldBytes = -1;
 
@@ -150,9 +150,8 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
     }
 
     /**
-     * Resets the count of attempts without progress. Called if a connection ended while the snapshot data that the
-     * receiver already has was being checksummed, and that work had advanced. The next connection continues the
-     * checksum from there.
+     * Resets the count of attempts without progress. Before resuming a transfer, the sender checksums the data that the
+     * receiver already has. Advancing that checksum counts as progress, because the next connection continues it.
      */
     private synchronized void onCheckAdvanced() {
         attemptsWithoutProgress = 0;
@@ -168,7 +167,7 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
                 cancelResumeTimer();
             }
             if (status.getCode() == Status.Code.INTERNAL) {
-                // The status INTERNAL means that the receiver could not store the snapshot.
+                // The receiver could not store the snapshot. Wait, so that the leader does not retry at once.
                 endAfterPause(failure);
             } else {
                 end(failure);
@@ -242,7 +241,10 @@ public final class StreamedSnapshot extends OutgoingSnapshot {
         private final ClientCall<Payload, byte[]> call;
         private volatile Watchdog watchdog;
 
-        /** The receiver's report of its partial data, or null once that data has been compared with the snapshot. */
+        /**
+         * The receiver's reply that describes the part of the snapshot that it already has. Null unless that part still
+         * has to be verified.
+         */
         private @Nullable SnapshotReply unchecked;
 
         private boolean checkAdvanced;

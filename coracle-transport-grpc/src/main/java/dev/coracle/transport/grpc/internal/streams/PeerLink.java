@@ -72,7 +72,7 @@ public abstract class PeerLink {
     /** The failure reasons already logged during this outage, so that retries do not repeat them. */
     private final Set<String> loggedReasons = new HashSet<>();
 
-    @SuppressWarnings("this-escape") // restart() runs only after a task fails, and none has started yet.
+    @SuppressWarnings("this-escape") // Safe: this::restart runs only after a task fails, and none has started.
     protected PeerLink(GrpcSettings config, SendQueue queue, Scheduler scheduler, long peer) {
         this.config = config;
         this.queue = queue;
@@ -90,7 +90,7 @@ public abstract class PeerLink {
     /** Cancels the connection, if there is one. */
     protected abstract void disconnect(String reason);
 
-    /** Whether a connection exists or is being established. Otherwise messages are dropped. */
+    /** Returns whether a connection exists or is being established. If not, messages are dropped. */
     protected abstract boolean isConnected();
 
     /**

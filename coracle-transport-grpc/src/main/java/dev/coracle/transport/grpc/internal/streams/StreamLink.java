@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * {@link FrameConnection}, the link switches to one before it sends any message.
  *
  * <p>DNS caches may keep the old IP address of a peer that has moved. If the peer is unreachable under its host name,
- * every second attempt therefore uses the IP address from which the peer has connected to this node. Because that could
- * be a proxy's address, requests are redirected to it only after a successful handshake.
+ * every second attempt therefore uses the source IP address of the peer's own connection to this node. That address
+ * could belong to a proxy, so RPCs to the peer use it only after a handshake there has succeeded.
  */
 public final class StreamLink extends PeerLink {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
@@ -255,8 +255,8 @@ public final class StreamLink extends PeerLink {
             snapshotAddress = reply.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
             onAccepted(attempt, reply.incarnation());
         } else if (attempt.guess != null) {
-            // This attempt did not use the peer's host name, but the IP address from which the peer had connected. The
-            // node that refused may therefore not be the peer, so treat the refusal as a failure to connect.
+            // This attempt used a guessed IP address instead of the peer's host name. The node that refused the
+            // handshake may therefore not be the peer, so treat the refusal as a failure to connect.
             abandon(attempt, "the peer is not at " + attempt.guess.getHostAddress() + " either");
         } else {
             // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
@@ -271,8 +271,8 @@ public final class StreamLink extends PeerLink {
     }
 
     /**
-     * Replaces a misleading refusal message. A single-group member of an older release does not know about multi-group
-     * hosts, and refuses one with a message about a wrong group ID. Any other verdict is returned unchanged.
+     * Returns the handshake verdict, with a clearer message in one case. An older single-group member does not know
+     * about multi-group hosts, and refuses such a host with a misleading message about a wrong group ID.
      */
     private Verdict explained(Verdict verdict) {
         return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
@@ -343,7 +343,7 @@ public final class StreamLink extends PeerLink {
 
     private void onSilenceTimeout(Attempt attempt) {
         if (attempt == current) {
-            // The peer has been silent for too long, so the gRPC channel may be dead. Discard it, so that the next
+            // No keepalive has arrived in time, so the gRPC channel may be dead. Discard the channel, so that the next
             // attempt opens a new one.
             dialer.discard(attempt.target, attempt.channel);
             abandon(attempt, "no keepalive for " + config.silenceTimeout.toMillis() + " ms");

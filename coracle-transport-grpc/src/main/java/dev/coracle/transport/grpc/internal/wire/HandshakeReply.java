@@ -26,7 +26,8 @@ public record HandshakeReply(Verdict verdict, long incarnation, long frames) {
     public static final long MESSAGES = 1;
 
     /**
-     * The value of {@code frames} for a node that accepts Raft messages, requests and snapshots over frame connections.
+     * The value of {@code frames} by which a node says that it accepts snapshots over Coracle's own framed protocol, in
+     * addition to Raft messages and requests.
      */
     public static final long SNAPSHOTS = 2;
 
