@@ -112,8 +112,8 @@ public final class Inspector<C> {
     }
 
     /**
-     * Returns an inspector that delegates to {@code other} for the data directories of the given cluster kind. If a
-     * directory does not record its cluster kind, this inspector decodes each entry first, and {@code other} is tried
+     * Returns an inspector that uses {@code other} for the data directories of the given cluster kind. If a directory
+     * does not record its kind, each entry is decoded with this inspector's codec, or with the codec of {@code other}
      * if that fails.
      */
     public Inspector<C> or(ClusterKind kind, Inspector<?> other) {

@@ -45,7 +45,7 @@ final class DiskMember implements StorageObserver {
         CHANGE,
         /** Starts a background load that keeps overwriting rows. */
         LOAD,
-        /** Takes a snapshot, and waits for the end of compactions. */
+        /** Takes a snapshot, and then waits until RocksDB has finished its compactions. */
         SETTLE,
         /**
          * Takes a snapshot with compactions disabled, and returns the number of bytes that the process wrote for it.

@@ -9,9 +9,11 @@ import java.util.random.RandomGenerator;
 
 /**
  * An open-loop load generator, which sends proposals on a schedule without waiting for earlier responses. Latency is
- * measured from a proposal's scheduled time, so a stall counts for every proposal that it delays.
+ * measured from the time at which a proposal was due. If the system stalls, the stall is therefore included in the
+ * latency of every delayed proposal.
  *
- * <p>The number of proposals in flight is limited. Further proposals are postponed, which takes no memory.
+ * <p>The number of proposals in flight is limited. Proposals beyond that limit are sent late, and use no memory until
+ * then.
  */
 public final class OpenLoop {
     private record Flight(long dueNanos, CompletableFuture<?> answer) {}

@@ -75,7 +75,8 @@ public abstract class Codec<T> {
     }
 
     /**
-     * Returns the encoded size of a value without nested messages if it is known without measuring, and otherwise -1.
+     * Returns a value's encoded size, or -1 if the value has nested messages or its size must be measured by a trial
+     * write.
      */
     int knownSize(T value) {
         return -1;

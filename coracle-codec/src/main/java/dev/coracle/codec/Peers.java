@@ -36,7 +36,7 @@ public record Peers(
         peers = Bincode.ascending(peers);
     }
 
-    /** Returns a member list for a sender that does not use TLS. */
+    /** Creates a member list whose {@code tls} settings are null. */
     public static Peers of(Map<Long, Peer> peers) {
         return new Peers(Bincode.ascending(peers), null);
     }

@@ -23,7 +23,10 @@ public record Recovered(HardState hardState, SnapshotMetadata snapshot, List<Ent
         return read(store, group, store.recover(group));
     }
 
-    /** Reads the entries of a group that was recovered. */
+    /**
+     * Reads the entries that follow the snapshot in {@code found}, the result of recovering a group. Also checks them
+     * against the terms in {@code found}.
+     */
     public static Recovered read(LogStore store, long group, LogStore.Recovered found) throws StorageException {
         List<Entry> entries = entries(store, group, found.snapshot().index() + 1, found.lastIndex());
         List<EntryId> terms = new ArrayList<>(List.of(found.snapshot().id()));

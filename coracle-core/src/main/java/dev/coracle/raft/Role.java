@@ -35,7 +35,7 @@ abstract sealed class Role permits Follower, Candidate, Leader {
         return Check.unreachable(message.type() + " is the server's");
     }
 
-    /** Converts the outcome of a proposal to the outcome of stepping its message. */
+    /** Returns the result of {@code step} for a message that carried the given proposal. */
     static StepOutcome outcome(Proposal proposal) {
         return proposal.outcome().isAccepted() ? StepOutcome.OK : StepOutcome.PROPOSAL_DROPPED;
     }

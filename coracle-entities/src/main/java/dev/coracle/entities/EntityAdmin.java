@@ -35,8 +35,8 @@ public interface EntityAdmin {
     }
 
     /**
-     * Returns the administrative client for a copy of one shard, which was restored from a backup under the name
-     * {@code group}.
+     * Returns the administrative client for a copy of one shard. {@code group} is the name under which the copy was
+     * restored from a backup.
      */
     static EntityAdmin ofCopy(HostClient client, String type, String group) {
         return new EntityAdminClient(
@@ -52,10 +52,11 @@ public interface EntityAdmin {
     CompletableFuture<EntityReport> inspect(String key);
 
     /**
-     * Reads the data of one entity as JSON, in the format of the lines of an {@linkplain EntityTransfer export}.
+     * Reads the data of one entity as JSON lines, in the same format as an {@linkplain EntityTransfer export}.
      *
-     * @return a future that completes with the entity's state, and up to 100 each of its timers, of its tasks, of each table's rows, and
-     *     of its parked and its blocked messages. A line of the kind {@code moreRows} names a table that has more rows
+     * @return a future that completes with the lines. They contain the entity's state, timers, tasks, table rows,
+     *     parked messages and blocked messages. Each of these lists, and each table, is limited to 100 items. If a
+     *     table has more rows, a line of the kind {@code moreRows} names that table
      */
     default CompletableFuture<List<String>> inspectAsJson(String key) {
         throw new UnsupportedOperationException("inspectAsJson");
@@ -82,11 +83,11 @@ public interface EntityAdmin {
     CompletableFuture<Page<String, ParkedWork>> parked(String after, int limit);
 
     /**
-     * Retries a failed or paused (parked) timer or message immediately, even if its command class is paused. This
-     * method does not wait for the outcome of the retry.
+     * Immediately retries a timer or message that was parked because it failed or was paused. The retry runs even if
+     * the command class is paused. This method does not wait for the outcome of the retry.
      *
-     * <p>If Coracle had paused the command class automatically because of this timer or message, and the command now
-     * runs to its end, that pause is lifted.
+     * <p>Coracle may have paused the command class automatically because of this timer or message. That pause is lifted
+     * if the retried command runs to its end.
      *
      * @param id the {@link ParkedWork#id} of the timer or message
      * @return a future that completes with true if a parked timer or message had this ID

@@ -17,8 +17,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assesses the health of a cluster of hosts from the health of all its groups. Losing a majority of the hosts is not an
- * outage by itself, because that majority is needed only to create, delete or move groups.
+ * Assesses the health of a cluster of hosts from the health of all its groups. A group can keep serving even if most
+ * hosts are down. A majority of all hosts is needed only to create, delete or move groups.
  */
 final class HostsHealth {
     final HostStatus own;
@@ -26,11 +26,11 @@ final class HostsHealth {
     final List<GroupHealth> groups = new ArrayList<>();
 
     /**
-     * Assesses the health of all groups.
+     * Assesses the health of all groups from the hosts' status reports.
      *
      * @param names the names of all groups
      * @param all the statuses of the hosts that responded
-     * @param placement the assignment of replicas to hosts, or null if it was not available in time
+     * @param placement the assignment of replicas to hosts, or null if the request for it did not complete in time
      */
     HostsHealth(Set<String> names, HostStatus own, List<HostStatus> all, @Nullable PlacementStatus placement) {
         this.own = own;

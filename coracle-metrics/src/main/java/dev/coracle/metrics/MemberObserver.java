@@ -71,8 +71,8 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     void observeHost() {
         onHost = true;
-        // Remove the leader changes recorded so far. On a host, they concern only the internal root group, and say
-        // nothing about the application's groups.
+        // Remove the leader changes from the status page's history. On a host, they concern only the internal root
+        // group, not the application's groups.
         history.forget(event -> event.text().endsWith(LEADS) || event.text().equals(NO_LEADER));
     }
 

@@ -71,9 +71,7 @@ public record NodeStatus(
                 Vitals.UNKNOWN);
     }
 
-    /**
-     * Creates the status of a ready node that has no warnings or pending proposals, and knows no leader's commit index.
-     */
+    /** Creates the status of a ready node without warnings. {@code leaderCommit} and {@code pendingProposals} are 0. */
     public NodeStatus(
             Status raft,
             long firstIndex,

@@ -11,7 +11,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * measures the outage.
  */
 final class FailoverRace {
-    /** A load with the same write rate that an {@link Outage} uses. */
+    /** A load with the low write rate at which {@link Outage} measures a failover. */
     static final Load LIGHT_LOAD = Load.random((int) Duration.ofSeconds(1).dividedBy(Outage.GAP));
 
     private final Plan plan;
@@ -57,8 +57,8 @@ final class FailoverRace {
         try (Cluster cluster = new Cluster(trials, plan, cell.contestant(), round)) {
             cluster.start();
             new WarmUp(List.of(cell)).run(cluster::call, plan.warm(), cell.afterSeconds());
-            // Run a light load for a random time, so that the followers catch up and the kill hits their timers at a
-            // random point.
+            // Run a light load so that the followers catch up. Its duration is random, so that the leader is killed at
+            // a random point in the followers' election timeouts.
             Duration calm = Duration.ofMillis(ThreadLocalRandom.current().nextLong(500, 1_500));
             cluster.call(cell.callers(), cell.request(), cell.load(), calm);
             return cluster.killLeader(cell.callers());

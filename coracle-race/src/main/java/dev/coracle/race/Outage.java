@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 /**
  * Measures the time from killing a leader to the next acknowledged write, as seen by callers in another process.
  *
- * <p>The callers send a write every {@link #GAP} without waiting for earlier ones, so a write that is lost with the
- * leader delays no other. If the newest write fails, they send the next one immediately. Only writes sent after the
- * kill count, because the old leader's last responses may still be in flight.
+ * <p>The callers send a write every {@link #GAP} without waiting for responses, so a write that the killed leader never
+ * answers does not delay the others. If the newest write fails, the next is sent immediately. Writes sent before the
+ * kill are ignored, because the old leader's responses to them may still be in flight.
  */
 final class Outage {
     /** The interval between writes. */
@@ -33,7 +33,8 @@ final class Outage {
     }
 
     /**
-     * Kills the leader while writing, and returns the nanoseconds from just before the kill to the next acknowledgment.
+     * Sends writes continuously and kills the leader. Returns the nanoseconds from just before the kill until a new
+     * write is acknowledged.
      *
      * @throws IllegalStateException if no write is acknowledged within {@link #LIMIT}
      */

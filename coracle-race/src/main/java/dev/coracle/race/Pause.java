@@ -7,8 +7,8 @@ import java.util.List;
 /**
  * Suspends processes, so that their idle threads and JIT compilers do not run while another system is measured.
  *
- * <p>A helper shell sends the signals, and resumes the processes when its standard input is closed. That also happens
- * if the benchmark is killed. Otherwise the suspended processes would never notice, and never exit.
+ * <p>A helper shell suspends the processes, and resumes them when its standard input is closed. The input also closes
+ * if the benchmark is killed, so the processes never stay suspended forever.
  */
 public final class Pause {
     private static final String SCRIPT =

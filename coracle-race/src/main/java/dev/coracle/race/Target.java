@@ -3,9 +3,9 @@ package dev.coracle.race;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The object to which callers send requests: a {@link Node} in their own process, or a client of the cluster. A client
- * must have a public constructor that takes a {@link Site}. A target is called by one thread, and only in ways that its
- * {@link Contestant} supports.
+ * The object to which a benchmark sends its requests: a {@link Node} in the same process, or a client of the cluster. A
+ * client class must have a public constructor that takes a {@link Site}. Only one thread calls a target, and it uses
+ * only the operations that the system under test ({@link Contestant}) supports.
  */
 public interface Target {
     /**

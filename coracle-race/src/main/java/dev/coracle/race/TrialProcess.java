@@ -44,7 +44,7 @@ public final class TrialProcess {
                 }
             }
         } catch (IOException e) {
-            // Expected when the process is killed, which closes its pipes.
+            // This exception is expected when the process is killed, because that closes its pipes.
         } finally {
             outputEnded.countDown();
         }

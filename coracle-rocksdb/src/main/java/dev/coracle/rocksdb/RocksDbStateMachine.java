@@ -77,8 +77,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     @FunctionalInterface
     public interface RowWriter {
         /**
-         * Writes the rows to the stream. The iterator is positioned at the first row. Must not use the state machine,
-         * which may have changed since the state was pinned.
+         * Writes the rows to the stream. The iterator is positioned at the first row. An implementation must read only
+         * from the iterator, because the state machine may have changed since the view was created.
          */
         void write(RocksIterator rows, DataOutputStream out) throws IOException;
     }
@@ -161,11 +161,10 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Applies a command, and passes the entry's {@code Effects} to it if the subclass implements
-     * {@link ActiveStateMachine}. This duplicates that interface's default {@code apply(command, entry)} method, which
-     * this class hides by overriding it.
+     * Applies a command, with the entry's {@code Effects} if the subclass implements {@link ActiveStateMachine}. That
+     * interface's default {@code apply(command, entry)} does the same, but never runs, because this class overrides it.
      */
-    @SuppressWarnings("unchecked") // Safe: the effects were created for this machine's commands.
+    @SuppressWarnings("unchecked") // Safe: the entry's Effects object uses this machine's command type.
     private R applyWithAnyEffects(C command, EntryInfo entry) {
         return this instanceof ActiveStateMachine && entry.effects().isPresent()
                 ? ((ActiveStateMachine<C, R>) this)
@@ -305,8 +304,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Writes a change to the database. If the disk is full, the write is retried for a limited time. Retrying is safe,
-     * because RocksDB applies no part of a change that fails for lack of space.
+     * Writes a change to the database, retrying for a limited time if the disk is full. A retry is safe, because a
+     * write that fails for lack of space changes nothing.
      */
     private synchronized void change(StateDatabase.Change change, long bytes) {
         for (int seconds = 0; ; seconds++) {
@@ -338,8 +337,8 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     /**
-     * Converts the exception of a RocksDB call that did not modify the database into an unchecked exception. If the
-     * call was not part of a command, the database remains usable.
+     * Returns an unchecked exception for a failed RocksDB call that modified nothing. The database remains usable,
+     * unless the call was made while applying a command.
      */
     private RuntimeException failed(RocksDBException e) {
         Path directory = opened().directory;

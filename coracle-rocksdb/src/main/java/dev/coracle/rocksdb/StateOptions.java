@@ -75,7 +75,7 @@ final class StateOptions extends Options {
      * Overrides any options set by the application that could make reads return wrong results, such as in-place
      * updates.
      */
-    @SuppressWarnings("ReferenceEquality") // Compares references to detect a replaced table config.
+    @SuppressWarnings("ReferenceEquality") // Uses == to detect whether the application replaced the table config.
     void makeSafe() {
         // Disable in-place updates, because they would change the data that point-in-time views and running scans see.
         setInplaceUpdateSupport(false);

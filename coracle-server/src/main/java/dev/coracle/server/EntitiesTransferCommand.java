@@ -34,8 +34,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * The subcommands of {@code entities} that give operators access to {@link EntityTransfer}. They print their messages to
- * standard error, because standard output may be the export.
+ * The base class of the {@code entities} subcommands that call {@link EntityTransfer}. They print messages to standard
+ * error, because the exported data may go to standard output.
  */
 @Command(
         exitCodeListHeading = "%nExit status:%n",
@@ -123,7 +123,10 @@ abstract class EntitiesTransferCommand implements Callable<Integer> {
                             : " The type is not frozen, so the export is not a consistent snapshot.");
         }
 
-        /** Writes a durable file that only its owner can read. Keeps a partial file, which an import would refuse. */
+        /**
+         * Exports to a new file that only its owner can read, and syncs the file. If the export fails, a partial file
+         * is kept; an import refuses such a file.
+         */
         private EntityTransfer.Summary writeNewFile(EntityTransfer transfer) throws IOException {
             Disk disk = new FileDisk();
             try (DiskFile created = disk.open(file, Disk.Mode.CREATE_NEW)) {

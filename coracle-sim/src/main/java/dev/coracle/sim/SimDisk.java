@@ -77,7 +77,7 @@ public final class SimDisk {
         void before(Operation operation, Path path) throws IOException;
     }
 
-    /** A write that fails after some of its bytes. */
+    /** Makes a write fail after only some of its bytes were written. */
     public static final class ShortWriteException extends IOException {
         private static final long serialVersionUID = 1L;
         private final int bytes;
@@ -248,7 +248,10 @@ public final class SimDisk {
         crashKeeping(change -> random.next(2) == 0);
     }
 
-    /** Like {@link #crash}, but keeps the {@link #unsynced} changes, numbered from 0, that {@code survives} accepts. */
+    /**
+     * Simulates a {@link #crash} in which {@code survives} selects the {@link #unsynced} changes to keep. The changes
+     * are numbered from 0, oldest first.
+     */
     public synchronized void crashKeeping(IntPredicate survives) {
         crashes++;
         durableChanges++;
@@ -437,8 +440,8 @@ public final class SimDisk {
                 names.remove(removed, node);
             }
             if (added != null) {
-                // A file has at most one name in a directory, so remove any other name. An old name can remain if a
-                // crash lost the earlier rename that removed it.
+                // Remove any other name of this file, because this simulation allows only one per directory. The file
+                // may still have an old name if a crash lost an earlier rename.
                 names.values().removeIf(node::equals);
                 names.put(added, node);
             }
@@ -603,7 +606,10 @@ public final class SimDisk {
             }
         }
 
-        /** Discards this file's unsynced changes, so that they become durable only if they are written again. */
+        /**
+         * Handles a failed sync. No later sync will make this file's pending changes durable, unless they are written
+         * again.
+         */
         void loseChanges() {
             durableSize = size;
             forget(this);

@@ -94,9 +94,9 @@ class HostActuatorAutoConfiguration {
         }
 
         /**
-         * Returns the metric tags for a process that runs both a host and a separate store member. The tags include an
-         * empty {@code type}, because some host meters have that tag, and Prometheus requires the same tag keys on all
-         * meters with the same name.
+         * Returns the metric tags for a process that runs both a host and a separate store member. Prometheus requires
+         * all meters with the same name to have the same tag keys. Some host meters have a {@code type} tag, so this
+         * method adds an empty one.
          */
         static Tags tagsOf(Group group) {
             return RaftActuatorAutoConfiguration.Metrics.tagsOf(group).and("type", "");

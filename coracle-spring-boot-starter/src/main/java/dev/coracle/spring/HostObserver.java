@@ -5,8 +5,9 @@ import dev.coracle.metrics.MemberObserver;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * A holder for a host's {@link MemberObserver}. The observer is not a bean itself because it implements
- * {@code RaftListener}, and the starter registers every such bean with the state machine's replica.
+ * A bean that wraps a host's {@link MemberObserver}. The observer cannot be a bean itself, because it is a
+ * {@code RaftListener}. The starter would register such a bean with the application's replica, instead of with the
+ * host.
  */
 record HostObserver(MemberObserver observer) {
     void observe(RaftHostBuilder host) {

@@ -50,7 +50,7 @@ public class RaftAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    @SuppressWarnings("unchecked") // Safe: Codecs has checked the generic types.
+    @SuppressWarnings("unchecked") // Safe: the class Codecs checks the type arguments.
     Raft<?, ?, ?> raft(
             StateMachine<?, ?> machine,
             RaftProperties properties,

@@ -32,9 +32,8 @@ final class ReadinessGroup implements BeanFactoryPostProcessor {
                         .isBound()) {
             return;
         }
-        // Set the group's visibility of details and its status mapping explicitly, so that it behaves like Spring's
-        // built-in probe. A group that is defined by properties would otherwise inherit those settings from the health
-        // endpoint.
+        // Make the health group behave like Spring's built-in probe: hide details, and fix the HTTP status codes.
+        // Without these properties, the group would inherit the health endpoint's settings.
         Map<String, Object> group = Map.of(
                 GROUP + ".include",
                 "readinessState," + String.join(",", indicators),

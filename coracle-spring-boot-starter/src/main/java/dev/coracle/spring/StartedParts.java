@@ -30,8 +30,8 @@ record StartedParts(boolean member, boolean host, boolean machine, boolean clien
     }
 
     /**
-     * Returns whether the {@code enabled} property under a prefix is false. It is read as a string, so that a malformed
-     * value cannot fail a startup that does not need it.
+     * Returns whether the property {@code PREFIX.enabled} is false. The property is read as a string rather than a
+     * boolean, so that a malformed value does not fail the startup.
      */
     static boolean isTurnedOff(String prefix, Environment environment) {
         return Binder.get(environment)

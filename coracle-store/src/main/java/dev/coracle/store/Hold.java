@@ -50,8 +50,8 @@ public interface Hold extends AutoCloseable {
     void close();
 
     /**
-     * Releases this hold without blocking, and invalidates it immediately. The default implementation, which Coracle's
-     * holds override, calls {@link #close} on the calling thread.
+     * Invalidates this hold immediately, and releases it in the background. Coracle's own holds do not block in this
+     * method, but the default implementation calls {@link #close} on the calling thread.
      *
      * @return a future that completes when {@code close} would return, or fails with {@link HoldLostException} if the
      *     hold had already been lost

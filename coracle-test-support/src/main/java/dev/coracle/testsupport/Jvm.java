@@ -64,8 +64,8 @@ public final class Jvm {
     }
 
     /**
-     * Returns the class path. If an archive is used, the path begins with the jar that the archive was made from, as
-     * the JVM requires.
+     * Returns the class path. If a class data sharing archive is used, the JVM requires the path to begin with the jar
+     * from which the archive was made.
      */
     public String classPath() {
         String first = usesArchive() ? Path.of(ARCHIVE, "coracle-cli.jar").toString() : classesFirst;

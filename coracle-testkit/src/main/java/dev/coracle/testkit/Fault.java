@@ -63,8 +63,8 @@ public enum Fault {
     /** A write to a disk fails, possibly after some of its bytes were written. */
     WRITE_ERROR,
     /**
-     * A bit flips in a member's log on disk. The last segment file is damaged only if the log was closed cleanly,
-     * because the damage could otherwise be mistaken for a torn write.
+     * A bit flips in a member's log on disk. This fault spares the last segment file unless the log was closed cleanly,
+     * because recovery could mistake damage there for a torn write.
      */
     ROTTEN_LOG,
     /** A bit flips in a member's log file, in the unused space after the last record. */

@@ -44,7 +44,9 @@ final class SegmentReader {
     /** The size of the shortest possible record, which has only a type and a checksum. */
     private static final int SMALLEST_RECORD = 4;
 
-    /** The size of a record's length word, type and checksum tag in the usual encoding. */
+    /**
+     * The size of a typical record's header: its length, its type field, and the protobuf tag of its checksum field.
+     */
     private static final int HEAD_BYTES = LENGTH_BYTES + 3;
 
     private static final byte TYPE_TAG = 1 << 3;
@@ -82,7 +84,10 @@ final class SegmentReader {
         this(file, 0, checksum);
     }
 
-    /** Creates a reader at a record's offset, given the running checksum of all data before it. */
+    /**
+     * Creates a reader that starts at the record at {@code offset}. {@code checksum} is the running checksum of all
+     * earlier data.
+     */
     SegmentReader(DiskFile file, long offset, int checksum) throws IOException {
         this.file = file;
         this.size = file.size();
@@ -111,8 +116,7 @@ final class SegmentReader {
             return Outcome.DAMAGE;
         }
         if (type == RecordType.CHECKSUM.number()) {
-            // A checksum record only stores the running checksum of the preceding data, so do not add it to the running
-            // checksum.
+            // A checksum record is not itself covered by the running checksum.
             next = end;
             return Outcome.RECORD;
         }
@@ -184,12 +188,15 @@ final class SegmentReader {
         return running.value();
     }
 
-    /** Continues the checksum chain from the value in a checksum record. */
+    /** Sets the running checksum to {@code value}, which was read from a checksum record. */
     void startChain(int value) {
         running.start(value);
     }
 
-    /** Returns the offset after the file's last non-zero byte, or the end of the last record if that is greater. */
+    /**
+     * Returns the offset at which the file's content ends: after the last record read or the last non-zero byte,
+     * whichever is later.
+     */
     long contentEnd() throws IOException {
         long contentEnd = next;
         for (long position = next; position < size; ) {

@@ -45,13 +45,10 @@ public final class WalContents implements Closeable {
     private final Disk disk;
     private final WalLocation location;
 
-    /**
-     * The position up to which the log was last synced, or null if none is recorded. The next field, {@code segments},
-     * holds the log's segment files. They stay open, so that the log can be read again even if a running node deletes
-     * them.
-     */
+    /** The position up to which the log was last synced, or null if none is recorded. */
     private final @Nullable SyncedMark mark;
 
+    /** The segment files. They stay open, so that they can be read again even if a running node deletes them. */
     private final List<Segment> segments;
 
     private final WalSurvivors survivors = new WalSurvivors();
@@ -197,8 +194,8 @@ public final class WalContents implements Closeable {
     }
 
     /**
-     * Advances to the next record, which existed during the initial scan. Returns false if a running node has since
-     * removed it.
+     * Advances to the next record when the log is read a second time. Returns false if a running node has removed that
+     * record since the first read.
      */
     private boolean hasNext(ChainReader reader) throws StorageException {
         try {
@@ -311,8 +308,8 @@ public final class WalContents implements Closeable {
     }
 
     /**
-     * Handles a snapshot record. If its index and term match no existing entry, the snapshot came from a leader and
-     * replaces the log; see {@link LogReplay}.
+     * Handles a snapshot record. A snapshot whose index and term match no log entry came from a leader, and replaces
+     * the whole log; see {@link LogReplay}.
      */
     private void onSnapshot(EntryId id, long record) {
         if (interrupted != null) {

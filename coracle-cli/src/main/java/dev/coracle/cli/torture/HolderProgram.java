@@ -67,8 +67,8 @@ final class HolderProgram {
         try (Hold hold = store.lock(LOCK).acquire()) {
             use(LOCK, hold);
         } catch (HoldLostException e) {
-            // The lock was lost. Nothing needs to be done: the store has logged the loss, and the protected resource
-            // refuses late writes.
+            // The lock was lost. The store has logged the loss, and the resource that the lock protects will refuse
+            // this process's writes once a newer holder has written.
         }
     }
 
@@ -97,8 +97,9 @@ final class HolderProgram {
     }
 
     /**
-     * Checks whether this process still owns the lock or leadership, and if so reports that it has owned it since
-     * {@code beginNanos}. That conclusion is valid because a {@code Hold} that was lost never becomes valid again.
+     * Returns whether {@code hold}, a lock or leadership, is still valid. If so, reports to the test that it has been
+     * valid ever since {@code beginNanos}. One check proves that, because a lost {@code Hold} never becomes valid
+     * again.
      */
     private boolean isValid(String name, Hold hold, long beginNanos) {
         long beforeNanos = System.nanoTime();

@@ -29,7 +29,7 @@ final class Moves {
     private final AtomicInteger begun = new AtomicInteger();
     private final Thread thread = new Thread(this::run, "torture-moves");
 
-    /** Creates the operator, and immediately starts its thread. */
+    /** Starts a thread that repeatedly requests replica moves. */
     Moves(HostClient hosts, long seed) {
         this.hosts = hosts;
         random = new Random(seed);

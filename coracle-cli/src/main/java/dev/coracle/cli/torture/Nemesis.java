@@ -308,7 +308,7 @@ final class Nemesis {
         return Objects.requireNonNull(lab.network(), "a fault of links without a network");
     }
 
-    /** An action on the member at the other end of a link. */
+    /** An action that {@code forEachOther} runs for each member except one. The argument is the member's index. */
     @FunctionalInterface
     private interface OnOther {
         void accept(int other) throws ShellException, InterruptedException;
@@ -353,8 +353,8 @@ final class Nemesis {
     }
 
     /**
-     * Makes only the first sync of each thread fail. This imitates Linux, which reports a lost page once and lets the
-     * next sync succeed.
+     * Makes the first fsync of each of the member's threads fail. Later fsyncs succeed. This imitates Linux, which
+     * reports a failed page write only once.
      */
     private Undo failSyncs(Member target) throws IOException, ShellException, InterruptedException {
         target.mayEnd();

@@ -42,8 +42,8 @@ final class Resources {
     }
 
     /**
-     * Records that a lock holder was paused just before a write until it had lost its lock, so that the resource is
-     * expected to refuse that write.
+     * Records that the test paused a lock holder just before a write, and kept it paused until it had lost its lock.
+     * The resource must refuse that write.
      */
     synchronized void paused(String name, long token) {
         paused.add(new Writer(name, token));

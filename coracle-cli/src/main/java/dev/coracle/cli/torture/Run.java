@@ -6,7 +6,10 @@ import dev.coracle.cli.torture.Torture.NotHereException;
 import java.io.IOException;
 import java.util.List;
 
-/** One run of the torture test, against either the example key-value server (memstore) or the store. */
+/**
+ * One run of the torture test. The system under test is either the example key-value server (memstore) or Coracle's
+ * lock store.
+ */
 interface Run {
     /**
      * Runs the test, and returns the results of its checks.

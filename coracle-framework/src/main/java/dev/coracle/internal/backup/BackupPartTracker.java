@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the parts of one {@link ConsistentBackup}, where a part is one group's snapshot and log, held open on a host.
- * A part that fails is dropped, and can be opened again.
+ * Tracks the parts of one {@link ConsistentBackup}. A part is one group's snapshot and log, which a host keeps
+ * available until they are downloaded. A part that fails is discarded, and can be requested again.
  */
 final class BackupPartTracker implements AutoCloseable {
     private static final int MAX_FAILURES = 3;
@@ -35,7 +35,7 @@ final class BackupPartTracker implements AutoCloseable {
 
     private record Part(GroupMetadata row, long host, boolean begun, long mark, BackupHeader head) {}
 
-    /** One replica of one group. */
+    /** Identifies the replica from which a group is backed up. */
     private record Source(String group, long clusterId, long memberId) {
         static Source of(GroupMetadata row, long host) {
             return new Source(
@@ -89,9 +89,9 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Updates this tracker from a newer catalogue (the cluster's list of groups). Discards the open snapshots of
-     * replicas that the catalogue no longer lists. If a replica has failed earlier, rethrows that error, unless the
-     * replica was moved, replaced or deleted.
+     * Updates this tracker from a newer catalogue (the cluster's list of groups). Discards the snapshots that were
+     * taken on replicas that are no longer listed. If a request to a replica failed earlier, throws that error, unless
+     * the replica has been moved, replaced or deleted.
      */
     void follow(GroupCatalogueState catalogue) throws IOException {
         requireExplained(catalogue);
@@ -151,8 +151,8 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Fetches each group's backup mark, the number of the latest consistent backup that the group has reached. Returns
-     * false if the open snapshot of any group has become unavailable. See {@link ConsistentBackupRequest.Step#PROBE}.
+     * Fetches each group's backup mark, which is the highest backup number that the group has seen. Returns false if a
+     * snapshot that was taken for this backup has become unavailable. See {@link ConsistentBackupRequest.Step#PROBE}.
      */
     boolean maybeProbe(long deleted) {
         return maybeUpdate(
@@ -165,10 +165,10 @@ final class BackupPartTracker implements AutoCloseable {
     }
 
     /**
-     * Determines the log entry at which each group's backup ends. To do so, raises each group's backup mark (the number
-     * of its latest consistent backup) to {@code mark}. The backup ends at the last entry before that change. A group
-     * that has never used effects (events, messages or timers) needs no mark, and only confirms that it still has not
-     * used any. Returns false if the open snapshot of any group has become unavailable.
+     * Determines the log entry at which each group's backup ends. Each group records the backup number {@code mark} in
+     * its log, and its backup ends just before that entry. A group that has never used effects (events, messages or
+     * timers) records nothing, and only confirms that this is still so. Returns false if a snapshot that was taken for
+     * this backup has become unavailable.
      */
     boolean maybeMark(long mark) {
         Update ending = (part, in) ->

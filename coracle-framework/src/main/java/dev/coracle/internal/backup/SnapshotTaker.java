@@ -78,8 +78,8 @@ public final class SnapshotTaker {
 
             @Override
             public void failed(Failure failure) {
-                // Fall back to a snapshot without a leader only if the read has timed out. An earlier failure, such as
-                // an overload, does not suggest that the cluster has no leader, so pass it to the caller.
+                // If the read has timed out, the cluster may have no leader, so try to take the snapshot without one.
+                // Pass any other failure, such as an overload, to the caller.
                 if (failure.kind() == Failure.Kind.STOPPED || route.nanoTime() - readDeadlineNanos < 0) {
                     reply.failed(failure);
                 } else {
@@ -124,8 +124,8 @@ public final class SnapshotTaker {
                         Duration.ofNanos(leaderTimeoutNanos / 2))
                 .handle((list, error) -> error == null
                         ? list.leader() == member.id()
-                        // Older versions and raftify nodes refuse to list the members. A refusal still shows that the
-                        // presumed leader is running.
+                        // Older versions and raftify nodes refuse the request for the member list. If the presumed
+                        // leader refuses, it is at least running, so assume that it still leads.
                         : presumedLeader
                                 && RpcClientUtils.leaderFailure(error, member.id())
                                                 .certainty()

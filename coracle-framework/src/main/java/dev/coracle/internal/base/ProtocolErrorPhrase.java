@@ -31,13 +31,16 @@ public enum ProtocolErrorPhrase {
     /** A learner's promotion is delayed until other, lagging members respond. */
     WAITS_FOR_OTHERS("no voter is added meanwhile"),
 
-    /** A joining host may not take over the address of a host without which some groups would lose their majority. */
+    /**
+     * A joining host wants to replace the host that had its address, but some groups need the old host for their
+     * majority.
+     */
     FORMER_HOST_NEEDED("without it these groups would lose their majority"),
 
     /**
-     * A leader of release 86047c16 has refused a member, because the leader believes that one of the two keeps its
-     * state machine on disk and the other on the heap. The belief can be wrong, because that release assumes that every
-     * member with a format level above 3 has a disk-based state machine.
+     * A leader of release 86047c16 has refused a member, because it believes that the member's state machine differs
+     * from its own in being on disk or on the heap. The leader may be wrong, because that release assumes that all
+     * members above format level 3 have on-disk state machines.
      */
     MACHINE_ON_HEAP("has its state machine on the heap"),
 

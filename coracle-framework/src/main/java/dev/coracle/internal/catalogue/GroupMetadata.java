@@ -49,7 +49,7 @@ public record GroupMetadata(
         }
     }
 
-    /** Creates the record of a group that has a replica on every voting host. */
+    /** Creates the record of a group that has a replica on every host that is a voter in the root group. */
     public GroupMetadata(
             long id,
             String name,
@@ -70,8 +70,8 @@ public record GroupMetadata(
     }
 
     /**
-     * Returns {@code seed} if the given replica is the one from which the group was restored or recovered. Returns null
-     * for any other replica.
+     * Returns the {@code seed} component if the group was restored or recovered from the given replica, and otherwise
+     * null.
      */
     public @Nullable RestoreSourceReplica seedOf(ReplicaMetadata replica) {
         return seed != null && seed.key() == replica.key() ? seed : null;
@@ -147,9 +147,9 @@ public record GroupMetadata(
     }
 
     /**
-     * Rewrites a message for operators, replacing this group's member IDs with the IDs of the members' hosts. In
-     * addition to what {@link ReplicaMetadata#namingHosts} replaces, this method also replaces member IDs that
-     * appear as plain numbers, as in a list.
+     * Replaces this group's member IDs in an error or warning text with the IDs of the members' hosts, which operators
+     * know. Unlike {@link ReplicaMetadata#namingHosts}, this method also replaces IDs that are not preceded by the word
+     * "node".
      */
     public String namingHosts(String text) {
         String named = ReplicaMetadata.namingHosts(text);
@@ -174,14 +174,14 @@ public record GroupMetadata(
     }
 
     /**
-     * Returns a copy of this record for sending to clients, without the {@code assignment}, {@code created} and
-     * {@code seed} values. Clients do not need those values, and clients of release a5da3a54 cannot decode them.
+     * Returns a copy of this record to send to clients. The copy omits {@code assignment}, {@code created} and
+     * {@code seed}, which no client needs and clients of release a5da3a54 cannot decode.
      */
     public GroupMetadata forClients() {
         return new GroupMetadata(id, name, traits, clusterId, firstMembers, additions, replicas);
     }
 
-    /** Encodes this row for a snapshot or a response. */
+    /** Encodes this record for a snapshot or a response. */
     public void write(ByteWriter out) {
         int flags = (assignment == null ? 0 : ASSIGNED) | (created ? CREATED : 0) | (seed == null ? 0 : SEEDED);
         traits.write(out.int8(flags).int64(id).text(name));
@@ -228,7 +228,9 @@ public record GroupMetadata(
         }
     }
 
-    /** Returns whether the group was restored into a running cluster, or recovered. */
+    /**
+     * Returns whether the group was restored from a backup into a running cluster, or rebuilt from a surviving replica.
+     */
     public boolean isRestored() {
         return firstMembers.isEmpty();
     }

@@ -56,8 +56,8 @@ public final class StateMachineWorkingDirectory {
     private boolean claimed;
 
     /**
-     * Whether the checkpoints directory is on a different volume than this working directory. If so, the state machine
-     * cannot create a checkpoint there by hard-linking its files.
+     * Whether the checkpoints directory and this working directory are on different volumes. If so, the state machine
+     * cannot hard-link its files into the checkpoints directory.
      */
     private boolean apart;
 
@@ -85,8 +85,8 @@ public final class StateMachineWorkingDirectory {
     }
 
     /**
-     * Returns a test for whether a file is currently in the working directory under any name, for example as a hard
-     * link.
+     * Returns a predicate that tests whether a file, given by its attributes, is in the working directory now or has a
+     * hard link there.
      */
     Predicate<Disk.@Nullable Attributes> files() throws IOException {
         Set<Object> identities = new HashSet<>();

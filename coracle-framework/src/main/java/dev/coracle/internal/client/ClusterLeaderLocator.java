@@ -115,8 +115,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
         lastSearchNanos = now;
         Found found = current;
         if (found != null) {
-            // Make this search ask the previously found member last. If that member is a leader that has been cut off
-            // from the others, it would still report itself as the leader.
+            // Ask the member that the previous search found last. That member may be a deposed leader that is cut off
+            // from the others and still reports itself as the leader.
             suspects.remove(found.peer.address);
             suspects.add(found.peer.address);
             suspects.retainAll(cluster.addresses());
@@ -182,8 +182,8 @@ final class ClusterLeaderLocator implements LeaderLocator {
                 peer.retire();
             } else if (relays
                     && clock.nanoTime() - lastSearchNanos >= MonitoredPeer.REFRESH_TICKS * MonitoredPeer.TICK_NANOS) {
-                // While requests go through a follower, search again periodically, because the leader may have become
-                // directly reachable.
+                // Requests are being relayed by a follower. Search for the leader periodically, because it may have
+                // become directly reachable.
                 search();
             }
         }

@@ -54,8 +54,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends those requests of a {@code ClusterClient} that go to specific members instead of the leader. Each request fails
- * at its deadline, or when the client is closed.
+ * Sends a {@code ClusterClient}'s requests that are addressed to a specific member rather than to the leader. A pending
+ * request fails at its deadline, or when the client is closed.
  */
 public final class MemberAdminClient {
     static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
@@ -187,8 +187,8 @@ public final class MemberAdminClient {
     }
 
     /**
-     * Balances the groups' leaders across the hosts. The request goes to the root group's leader, because that host is
-     * a voter and therefore has a replica of each group that runs on every host.
+     * Balances the groups' leaders across the hosts. The request goes to the host that leads the root group. That host
+     * is a voter, so it is certain to have a replica of each group that is replicated on all hosts.
      */
     public CompletableFuture<Integer> balanceLeaders() {
         byte[] request = ByteWriter.bytesOf(RetryingRequest.forwardedTimeout(timeout.toNanos()));
@@ -231,16 +231,16 @@ public final class MemberAdminClient {
         return run(
                 SNAPSHOT_TIMEOUT,
                 () -> find()
-                        // Continue without the member list, because a cluster that uses the raft-rs protocol refuses to
-                        // list its members but can still take snapshots.
+                        // A cluster that uses the raft-rs protocol refuses to list its members, but can still take
+                        // snapshots. In that case, continue without the member list.
                         .exceptionallyCompose(error -> cluster.acceptsAnyClusterAt(address)
                                         && failedWith(CallException.Kind.REFUSED, error)
                                 ? CompletableFuture.completedFuture(new MembersReply(0, address, cluster.members()))
                                 : CompletableFuture.failedFuture(error))
                         .thenCompose(found -> {
-                            // Make the receiver check its member ID only if the cluster lists the given ID at the given
-                            // address. If the cluster does not, the application probably knew only the address and made
-                            // up the ID. The request is then meant for whichever member listens at that address.
+                            // Send the member ID for the receiver to verify only if the cluster lists that ID at this
+                            // address. An unlisted ID probably means that the application knew only the address and
+                            // made up the ID. In that case, any member at the address should serve the request.
                             boolean listed = found.list().members().stream()
                                     .anyMatch(other -> other.id() == member.id()
                                             && other.address().equals(address));
@@ -265,9 +265,9 @@ public final class MemberAdminClient {
     }
 
     /**
-     * Ensures that a member's snapshot covers the highest commit index that any member reports, by requesting further
-     * snapshots if necessary. This is needed for a member of an older version, which takes a snapshot without first
-     * catching up with the leader.
+     * Requests further snapshots from a member, if necessary, until one covers the highest commit index that any member
+     * reports. Members of older versions need this, because they take a snapshot without first catching up with the
+     * leader.
      */
     private CompletableFuture<SnapshotReply> coverCommitted(
             MembersReply found, long id, String address, SnapshotReply first) {
@@ -281,8 +281,8 @@ public final class MemberAdminClient {
                     RpcClientUtils.awaitAppliedRequest(id, commit, RetryingRequest.forwardedTimeout(timeout.toNanos()));
             return call(clusterId, address, CallKind.AWAIT_APPLIED, request, timeout)
                     .thenCompose(applied -> takeSnapshot(clusterId, id, address))
-                    // If the snapshot's index is still too low, the member had started that snapshot before this
-                    // request. Request one more, which is certain to be new.
+                    // A snapshot that still does not cover the commit index was already in progress when it was
+                    // requested. Request another, which is certain to start after the member has caught up.
                     .thenCompose(taken -> taken.index >= commit
                             ? CompletableFuture.completedFuture(taken)
                             : takeSnapshot(clusterId, id, address));
@@ -362,9 +362,9 @@ public final class MemberAdminClient {
     }
 
     /**
-     * Selects the member at the first configured address as the source of a backup, unless that member is slow or knows
-     * no leader. The choice should be predictable, because a member that is restored from the backup takes the ID of
-     * the source member.
+     * Chooses the member from which to take a backup: the one at the first configured address, unless it is slow or
+     * knows no leader. The choice should be predictable, because restoring the backup creates a member with the chosen
+     * member's ID.
      */
     private CompletableFuture<MembersReply> preferFirstAddress(MembersReply found) {
         return StaggeredFailoverCaller.first(
@@ -431,7 +431,10 @@ public final class MemberAdminClient {
                                 : CompletableFuture.failedFuture(error));
     }
 
-    /** Returns whether any call of a failed search failed with the given kind of error. */
+    /**
+     * Returns whether {@code error} reports a failed search for a member, in which some call failed with the given
+     * kind.
+     */
     private static boolean failedWith(CallException.Kind kind, Throwable error) {
         return RpcClientUtils.cause(error) instanceof ClientLeaderSearch.NoReplyException search
                 && search.includes(kind);
@@ -447,8 +450,8 @@ public final class MemberAdminClient {
     }
 
     /**
-     * Sends a call that only hosts support. A standalone member of an older release accepts the client but cannot read
-     * the call, and that error is replaced with an explanation.
+     * Sends a call that only a {@code RaftHost} supports. If the receiver is an older standalone member that does not
+     * know the call, its error is replaced with one that says to use a {@code ClusterClient}.
      */
     CompletableFuture<byte[]> callHost(long clusterId, String address, CallKind kind, byte[] request) {
         return call(clusterId, address, kind, request, timeout)
@@ -461,7 +464,10 @@ public final class MemberAdminClient {
                                 : error));
     }
 
-    /** Sends a call that may take as long as a snapshot, but fails early if the member stops responding to pings. */
+    /**
+     * Sends a call with the long timeout used for snapshots. The call fails early if the member stops responding to
+     * pings.
+     */
     CompletableFuture<byte[]> callWhileAlive(long clusterId, String address, CallKind kind, byte[] request) {
         CompletableFuture<byte[]> call = call(clusterId, address, kind, request, SNAPSHOT_TIMEOUT);
         CompletableFuture<byte[]> result = call.copy();

@@ -197,7 +197,7 @@ public final class CommandSender<C, R extends @Nullable Object> {
                 : new StateMachineCallTask<>(request, mode, options.results, null);
     }
 
-    @SuppressWarnings("unchecked") // A request is downgraded to another request of the same codec.
+    @SuppressWarnings("unchecked") // Safe: forOlderLeader() returns a request of the same type C.
     private @Nullable Supplier<LeaderTask<R>> fallbackOf(C request, DecidingStateMachine.Mode mode) {
         return request instanceof DecidingStateMachine.Downgradable<?> newer
                 ? () -> taskOf(options.commands.encode((C) newer.forOlderLeader()), mode)

@@ -107,7 +107,8 @@ final class DirectoryLocks {
         try {
             lock.close();
         } catch (IOException e) {
-            // Ignore the error. Nothing was written to the lock file, and the lock is released when the process exits.
+            // Ignore the error. No data is lost, because the lock file is never written. The lock is released at the
+            // latest when the process exits.
         }
     }
 }

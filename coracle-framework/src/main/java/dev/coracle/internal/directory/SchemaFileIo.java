@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads and atomically replaces one of the data directory's files that hold schemas. */
+/** Reads and atomically replaces a file in the data directory that records the application's schemas. */
 record SchemaFileIo(Disk disk, DataDirectory directory, String name) {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
@@ -45,7 +45,10 @@ record SchemaFileIo(Disk disk, DataDirectory directory, String name) {
         }
     }
 
-    /** Replaces the file's content. A failure is only logged, because the file is merely a safeguard. */
+    /**
+     * Replaces the file's content. A failure is only logged, because the file serves only to detect schema changes at
+     * the next start.
+     */
     void write(byte[] bytes) {
         Path temporary = directory.path().resolve(name + ".tmp");
         try {

@@ -15,13 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code effects-agreed}, which stores the range of log indexes for which this member's effects (events,
- * messages and timers) matched the digests that the leader recorded in the log. The file contains that range, 12 bytes
- * that only format level 8 uses, and a CRC-32C. The checksum also covers {@code owner}, so a file that an earlier
- * member left in the directory is treated as empty.
+ * The file {@code effects-agreed}. It stores the range of log indexes for which this member's effects (events, messages
+ * and timers) matched the checksums that the leader wrote to the log. The range is followed by 12 bytes that only
+ * format level 8 uses, and by a CRC-32C. The CRC also covers {@code owner}, so a file that an earlier member left in
+ * the directory is treated as empty.
  *
- * <p>A running member syncs the file only when it creates it, so a power failure can shorten the stored range. If the
- * application then produces different effects for the lost part, the member withholds them instead of failing to start.
+ * <p>A running member syncs the file only when creating it, so a power failure can shorten the stored range. A mismatch
+ * in the lost part of the range then no longer prevents startup. Instead, the member runs but carries out no effects.
  *
  * @param owner a number that differs between any two members that use the same directory. It does not change when a
  *     cluster is recovered, because the member keeps its log
@@ -33,8 +33,8 @@ public record VerifiedLogRangeFile(Disk disk, Path directory, long owner) implem
     private static final int CHECKSUM_OFFSET = BYTES - Integer.BYTES;
 
     /**
-     * Returns the {@code effects-agreed} file of a replica on a host. Its {@code owner}, which tells apart members that
-     * use the same directory, is always 0, because a replica's directory is never reused.
+     * Returns the {@code effects-agreed} file of a replica on a host. The {@code owner} is always 0, because no other
+     * member ever uses a replica's directory.
      */
     public static VerifiedLogRangeFile ofReplica(Disk disk, Path directory) {
         return new VerifiedLogRangeFile(disk, directory, 0);
@@ -79,8 +79,8 @@ public record VerifiedLogRangeFile(Disk disk, Path directory, long owner) implem
     }
 
     /**
-     * Clears the range if it extends beyond the end of the log, because the recovered cluster will have different
-     * entries at those indexes.
+     * Prepares this file for a cluster recovery. Clears the stored range if it extends beyond {@code lastIndex},
+     * because the recovered cluster will write different entries after that index.
      */
     public void beforeRecovery(long lastIndex) throws StorageException {
         if (read().last() > lastIndex) {

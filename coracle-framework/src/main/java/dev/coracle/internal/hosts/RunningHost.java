@@ -125,8 +125,8 @@ public final class RunningHost {
     }
 
     /**
-     * Declares the application's groups, and waits for them to start. It does not wait for anything that depends on
-     * other hosts, because those may be down.
+     * Declares the application's groups, and waits for their local replicas to start. Does not wait for other hosts,
+     * which may be down.
      */
     private void startGroups(HostAssembler hosting, List<GroupDeclaration> declarations, long timeoutNanos)
             throws StartException, StorageException {
@@ -191,8 +191,8 @@ public final class RunningHost {
     }
 
     /**
-     * Writes a backup of this host's replicas. The backup is consistent across groups: it contains no received message
-     * whose sending it lacks.
+     * Writes a backup of this host's replicas. The backup is consistent across groups: if it includes the receipt of a
+     * message, it also includes the sending.
      */
     public void backupAtOneMoment(GroupCatalogueState catalogue, BackupGroupFilter selection, OutputStream out)
             throws IOException, StorageException {
@@ -299,8 +299,7 @@ public final class RunningHost {
     }
 
     /**
-     * Returns whether a declared group has not been created yet because too few other hosts have registered its group
-     * type.
+     * Returns whether a declared group is still waiting to be created, because too few other hosts know its group type.
      */
     public boolean awaitsOtherHosts(ReplicaLifecycleManager slot) {
         return slot.row() == null && placement.declarers().othersLack(slot.type());

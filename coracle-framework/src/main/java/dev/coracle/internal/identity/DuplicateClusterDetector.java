@@ -49,7 +49,7 @@ public final class DuplicateClusterDetector {
     private final BooleanSupplier alwaysAlone;
     private final Consumer<StopReason> stop;
 
-    /** One warning for each other cluster that has called, by that cluster's ID. */
+    /** A warning for each other cluster that has contacted this member, keyed by that cluster's ID. */
     private final Map<Long, String> warnings = Collections.synchronizedMap(new LinkedHashMap<>());
 
     /**
@@ -62,7 +62,7 @@ public final class DuplicateClusterDetector {
      * Creates the detector for one member.
      *
      * @param alwaysAlone tells whether this member has always been the only member of its cluster. The result is valid
-     *     only after the log has been replayed, which {@code replayed} reports
+     *     only once {@code replayed} reports that the log has been replayed
      */
     public DuplicateClusterDetector(
             MemberConfiguration<?, ?, ?> settings,
@@ -146,8 +146,8 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Postpones handling a call from another cluster until the log has been replayed, which shows whether any member
-     * has joined this cluster. The call is remembered because the other cluster may not call again.
+     * Postpones a call from another cluster until the log has been replayed. Only then is it known whether any member
+     * has joined this cluster. The call is not simply dropped, because the other cluster may not call again.
      */
     private void defer(Handshake caller) {
         if (!callDeferred) {
@@ -162,9 +162,8 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Returns whether this member may have belonged to the caller's cluster before the member lost its data. This is
-     * possible even if the caller expects a different member ID. The member may have had that other ID after a restore
-     * or after rejoining the cluster.
+     * Returns whether this member may have belonged to the caller's cluster before losing its data. The member IDs need
+     * not match, because a restore or a rejoin may have given this member another ID in that cluster.
      */
     private boolean mayMeanThisMember(Handshake caller, ClusterIdentityFile file) {
         return caller.receiver() == file.id()
@@ -173,7 +172,7 @@ public final class DuplicateClusterDetector {
                                 || settings.seedAddresses().contains(caller.address())));
     }
 
-    /** Returns whether this member bootstrapped its cluster alone, at the address that it still has. */
+    /** Returns whether this member bootstrapped its cluster alone, and has not changed its address since. */
     private boolean isFounderHere(ClusterIdentityFile file) {
         return directory.isFounder()
                 && file.firstMembers().stream()
@@ -182,8 +181,8 @@ public final class DuplicateClusterDetector {
     }
 
     /**
-     * Returns whether the caller may belong to an earlier cluster that this member bootstrapped before its data
-     * directory was emptied. An empty cluster name is treated as a match, because older versions send no name.
+     * Returns whether the caller may belong to a cluster that this member bootstrapped before losing its data. The
+     * cluster names must match, unless the caller is an older version that sends no name.
      */
     private boolean mayBeFirstCluster(Handshake caller, ClusterIdentityFile file) {
         return caller.clusterId() != settings.ignoreCluster

@@ -85,8 +85,8 @@ public final class InitialMemberIdCheck {
     }
 
     /**
-     * Returns a future that completes when the first call to each member has ended, or when {@link #confirmed}
-     * completes if that is earlier.
+     * Returns a future that completes once each other initial member has been asked once and has responded or failed.
+     * It completes earlier if {@link #confirmed} does.
      */
     public CompletableFuture<VoidResult> firstRound() {
         return firstRound;

@@ -29,8 +29,8 @@ public interface GroupAddressBook {
     void connectRecorded();
 
     /**
-     * Returns whether the member with the given ID, which may be the local member, is reachable at an address other
-     * than {@code address}. A member is assumed to be reachable until a connection to it fails.
+     * Returns whether the given member is reachable and has an address other than {@code address}. {@code id} may be
+     * the local member's ID. A member counts as reachable until a connection to it fails.
      */
     boolean isReachableElsewhere(long id, String address);
 
@@ -46,7 +46,9 @@ public interface GroupAddressBook {
         return seconds == 0 ? "" : " (silent for " + seconds + " s)";
     }
 
-    /** Removes suffixes such as " (silent for 5 s)", which {@link #silence} produces, from an error or warning text. */
+    /**
+     * Returns an error or warning text without the suffixes that {@link #silence} adds, such as " (silent for 5 s)".
+     */
     static String withoutSilence(String text) {
         return text.replaceAll(" \\(silent for \\d+ s\\)", "");
     }

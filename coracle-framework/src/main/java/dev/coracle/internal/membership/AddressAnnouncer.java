@@ -97,7 +97,8 @@ public final class AddressAnnouncer {
                     MemberIds.nameOf(node.id()),
                     own.address(),
                     failure);
-            // Retry after a second: the log may have changed, or another leader may accept the request.
+            // Retry after a second. By then, the log may already have the address, or a new leader may accept the
+            // request.
             worker.schedule(this::announce, TimeUnit.SECONDS.toNanos(1));
         }
     }

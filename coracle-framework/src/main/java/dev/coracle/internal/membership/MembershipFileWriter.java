@@ -78,7 +78,7 @@ public final class MembershipFileWriter {
         MemberTable table = replica.membership().table();
         try {
             if (table.removed().contains(id) && !replayed) {
-                // Do not act on this member's removal until the log has been replayed. If the cluster was recovered
+                // This member appears to be removed, but wait until the whole log has been replayed. After a recovery
                 // with StoppedMember.beginNewCluster, a later entry adds the member again.
                 worker.schedule(() -> persistSoon(protocol), timing.electionNanos());
                 return;
@@ -103,9 +103,9 @@ public final class MembershipFileWriter {
             }
             waitsForRoom = false;
         } catch (StorageException e) {
-            // If the disk is full, a cluster that uses Coracle's native protocol can write the cluster file later. A
-            // raftify cluster cannot, because only that file holds data such as the IDs of removed members, which its
-            // snapshots lack.
+            // On a full disk, a member that uses Coracle's native protocol can write the cluster file later. A raftify
+            // member must stop instead. Its snapshots lack data such as the IDs of removed members, so the cluster file
+            // is the only copy.
             if (directory.isFull() && directory.member().dialect() == Dialect.NATIVE) {
                 retryLater(protocol, e);
             } else {

@@ -185,8 +185,8 @@ public final class RaftifyLibraryLogFormat implements LogFormat {
             try {
                 found = Bincode.decodeAddresses(change.context().array());
             } catch (CodecException e) {
-                // Only warn, because the entry is already in the log, and the addresses can be learned from other
-                // members.
+                // The entry is already in the log and cannot be rejected, so only warn. Other members can supply the
+                // addresses later.
                 LOG.warn("the addresses of a configuration change cannot be read: {}", e.getMessage());
             }
         }

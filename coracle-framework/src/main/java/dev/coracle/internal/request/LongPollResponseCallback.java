@@ -6,8 +6,8 @@ package dev.coracle.internal.request;
  */
 public interface LongPollResponseCallback {
     /**
-     * Signals that this request may take a long time, so that the transport does not delay other responses in order to
-     * batch them with this one.
+     * Tells the transport that this request may take a long time. The transport then sends other responses without
+     * waiting for this one.
      */
     void waits();
 }

@@ -95,8 +95,8 @@ public final class PendingRequestTracker {
     }
 
     /**
-     * Sends an application command or query to the leader over the given route, and traces it. The returned future
-     * fails if too many bytes are already pending.
+     * Sends an application command or query to the leader over the given route, and records the request in traces. The
+     * returned future fails if the total size of the pending requests would exceed the limit.
      */
     public <T extends @Nullable Object> CompletableFuture<T> send(
             LeaderRequestRouter route, LeaderTask<T> task, int bytes, Duration timeout) {
@@ -163,7 +163,10 @@ public final class PendingRequestTracker {
                 traces.start(RequestObserver.Kind.COMMAND));
     }
 
-    /** Creates the record of a call to a {@code DecidingStateMachine}, whose trace names the request's class. */
+    /**
+     * Creates the pending request for a call to a {@code DecidingStateMachine}. The trace of the call includes the
+     * class of {@code request}.
+     */
     public <T extends @Nullable Object> Request<T> newCall(
             RequestPromise<T> promise, int bytes, boolean isRead, Object request) {
         return new Request<>(
@@ -180,8 +183,8 @@ public final class PendingRequestTracker {
     /**
      * Converts a failure to the exception that the application sees.
      *
-     * @param triedElsewhere whether an earlier user of a resumed session may have sent the same command. If so, the
-     *     outcome is reported as unknown
+     * @param triedElsewhere whether the same command may already have been sent before its client session was resumed.
+     *     If so, the outcome is reported as unknown
      */
     public RaftException exception(Failure failure, boolean triedElsewhere) {
         RaftException.Kind kind = switch (failure.kind()) {
@@ -229,7 +232,7 @@ public final class PendingRequestTracker {
                 : failure.text();
     }
 
-    /** A pending request. Its bytes count toward the limit from admission until its promise is completed. */
+    /** A pending request. Once admitted, it counts toward the limit on pending bytes until its future is completed. */
     public final class Request<T extends @Nullable Object> implements Reply<T> {
         final RequestTraceFactory.@Nullable Started trace;
         private final RequestPromise<T> promise;

@@ -44,7 +44,7 @@ public final class RelayedRequest<T extends @Nullable Object> {
     private final long deadlineNanos;
     private final CompletableFuture<T> future = new CompletableFuture<>();
 
-    /** The addresses, least recently tried first. */
+    /** The members' addresses in the order in which to try them: least recently tried first. */
     private final List<String> order;
 
     private final Set<String> refusing = new HashSet<>();
@@ -93,8 +93,8 @@ public final class RelayedRequest<T extends @Nullable Object> {
         } else if (order.size() == 1) {
             send(order.get(0));
         } else {
-            // Send the request to the first address whose probe completes, even if the probe fails. The request will
-            // then fail just as quickly at that address, and the next address is tried.
+            // Send the request to the first address whose probe completes, even with a failure. If the probe failed
+            // quickly, the request will too, and the next address is then tried.
             var unused = StaggeredFailoverCaller.first(
                             worker,
                             order,

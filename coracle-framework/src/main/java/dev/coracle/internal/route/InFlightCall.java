@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt of a request: a single call to one member. The call's timeout is all of the request's remaining time, and
- * {@link UnansweredCallPolicy} decides whether to abandon the call earlier. A shorter timeout would make requests fail
- * needlessly: when the timeout expires, a busy leader responds that it is overloaded, and that error is not retried.
+ * {@link UnansweredCallPolicy} decides whether to abandon the call earlier. With a shorter timeout, a busy leader would
+ * give up early and respond that it is overloaded. That error is not retried, so the request would fail needlessly.
  */
 final class InFlightCall extends PendingCalls.Call {
     /**
@@ -28,8 +28,8 @@ final class InFlightCall extends PendingCalls.Call {
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * The member that failed without responding to a query: either a leader, identified by its ID, or a relay,
-     * identified by its address.
+     * Identifies a member that failed without responding to a query. A leader is identified by its ID, and a follower
+     * that relayed the query by its address.
      */
     record Suspect(long leader, String relay) {
         static Suspect leader(long leader) {
@@ -86,8 +86,8 @@ final class InFlightCall extends PendingCalls.Call {
         }
         LeaderTask<?> task = attempt.task();
         long leftNanos = attempt.deadlineNanos() - sentNanos;
-        // Allow the receiver to forward the request only if it was chosen as a relay. A receiver that was chosen as the
-        // leader, but no longer is, then responds with NOT_LEADER immediately. All versions behave this way.
+        // Let the receiver forward the request only if it was chosen to relay requests. If the receiver was believed to
+        // be the leader but is not, it then responds with NOT_LEADER immediately, in every release.
         boolean relays = destination.relays();
         attempt.onLeader(destination.leader());
         CompletableFuture<byte[]> call = target.equals(peer.root())
@@ -137,8 +137,8 @@ final class InFlightCall extends PendingCalls.Call {
             destination.onSuccess(wrapper == null ? RawNode.NONE : wrapper.leader());
         } else if (destination.relays() && failure.kind() == Failure.Kind.UNKNOWN) {
             // The follower that forwarded the request got no response from the leader, so the request may have crashed
-            // the leader. Suspect the leader that the follower's response names, because the follower may know a newer
-            // leader than this client does.
+            // the leader. Take that leader's ID from the follower's response, because this client's view may be
+            // outdated.
             onFailure(failure, Suspect.leader(destination.leaderOf(failure.leader())));
             return;
         } else {
@@ -232,8 +232,8 @@ final class InFlightCall extends PendingCalls.Call {
     }
 
     /**
-     * Returns whether the target member has recently reported that it is busy with this query. The result is false for
-     * a query that crashed the member before it could be reported.
+     * Returns whether the target member has recently reported that it is busy with this query. A member that the query
+     * has crashed may not have reported that.
      */
     private boolean isSlow() {
         TargetMember.Report report = target.report;
@@ -263,9 +263,9 @@ final class InFlightCall extends PendingCalls.Call {
     }
 
     /**
-     * Returns the member that may have crashed or hung while running this query. Normally this is the leader. If the
-     * query was sent through a follower and that follower has failed, the follower is returned, because it may have
-     * become the leader and run the query itself.
+     * Returns the member that this query may have crashed or hung. Normally that is the leader. If a follower relayed
+     * the query and then failed, this method returns the follower, which may have become the leader and run the query
+     * itself.
      */
     private Suspect suspect(Contact contact) {
         return destination.relays() && contact != Contact.RELAYS

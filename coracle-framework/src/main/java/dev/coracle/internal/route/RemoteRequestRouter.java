@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RemoteRequestRouter extends LeaderRequestRouter {
     /**
-     * One group's share of a client's limit on concurrent calls. The limit is implemented with a budget of bytes, so
-     * each call counts as {@code CALL_UNITS} bytes.
+     * One group's share of a client's limit on concurrent calls. The limit reuses {@code ByteBudget}, by counting each
+     * call as {@code CALL_UNITS} bytes.
      */
     public record Limit(ByteBudget.Share calls, String group) {
         public static final int CALL_UNITS = 1024;

@@ -46,7 +46,7 @@ public enum CallKind {
     /** Closes a client session. */
     CLOSE_SESSION(13, Role.CLIENT, Purpose.CLEANUP),
 
-    /** Returns the name of the receiver's protocol dialect. */
+    /** Returns the name of the receiver's wire protocol ({@code Dialect}). */
     DIALECT(14, Role.CLIENT, Purpose.OPERATION),
 
     /**
@@ -94,9 +94,9 @@ public enum CallKind {
     DIGEST(40, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Tests whether the receiver's state machine can capture its state and start to serialize it. This test precedes a
-     * verification, in which all members do so in order to compare their states. If the call is refused, no application
-     * code has run.
+     * Tests whether the receiver's state machine can capture its state and start to serialize it. This test runs before
+     * all members are asked to serialize their states for comparison. If the call is refused, no application code has
+     * run.
      */
     TRY_PIN(41, Role.ADMINISTRATOR, Purpose.OPERATION),
 
@@ -123,8 +123,8 @@ public enum CallKind {
     HOST_STATUS(71, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Balances the groups' leaders across the hosts, and returns the number of leaders moved. If a flag in the request
-     * is set, the call covers only groups that the receiver leads and that run on a subset of the hosts.
+     * Balances the groups' leaders across the hosts, and returns the number of leaders moved. A flag in the request
+     * restricts this to the receiver's own leaderships in groups that have a fixed number of replicas.
      */
     BALANCE_LEADERS(72, Role.ADMINISTRATOR, Purpose.OPERATION),
 
@@ -143,7 +143,7 @@ public enum CallKind {
      */
     GROUP_BACKUP(76, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Performs one step of a backup that is consistent across groups. */
+    /** Performs one step of taking a consistent backup of several groups. See {@code ConsistentBackupRequest}. */
     GROUP_CUT(77, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Replicates a command that has an idempotency key. */
@@ -156,15 +156,15 @@ public enum CallKind {
     EFFECTS(82, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /**
-     * Returns the receiver's wall-clock time in milliseconds, and whether a majority of the members has agreed with
-     * that clock.
+     * Returns the receiver's wall-clock time in milliseconds, and whether a majority of the members' clocks was found
+     * to agree with the receiver's.
      */
     TIME(83, Role.MEMBER, Purpose.OPERATION),
 
     /**
-     * Waits until the receiver has applied a given log index. The response is the log index from which the receiver's
-     * effects (events, messages and timers) are known to equal the leader's. The receiver knows this from the digests
-     * that the leader writes to the log. See {@code ChecksumMismatchResolver}.
+     * Asks whether the receiver's effects (events, messages and timers) match the checksums that the leader wrote to
+     * the log. The receiver first waits until it has applied a given index. It then returns the index after which all
+     * checksums matched. See {@code ChecksumMismatchResolver}.
      */
     AGREEMENT(86, Role.MEMBER, Purpose.OPERATION),
 
@@ -195,7 +195,7 @@ public enum CallKind {
     /** Replaces the receiver's stopped replica of a group with a fresh copy. The response is empty. */
     REPAIR_REPLICA(96, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Plans or performs the recovery of a group, and returns a {@code GroupRecovery}. */
+    /** Rebuilds a group from a surviving replica, or only plans to. Returns a {@code GroupRecovery}. */
     RECOVER_GROUP(97, Role.ADMINISTRATOR, Purpose.OPERATION),
 
     /** Returns the {@code ReplicaRecoveryInfo} of the receiver's replica of a group. */
@@ -226,7 +226,7 @@ public enum CallKind {
     /** Records or returns the completion time of the last backup. See {@code LastBackupTimeRecorder}. */
     LAST_BACKUP(127, Role.ADMINISTRATOR, Purpose.OPERATION),
 
-    /** Calls the leader's {@code DecidingStateMachine}, which decodes the request on the applier thread. */
+    /** Passes a request to the leader's {@code DecidingStateMachine}. The request is decoded on the applier thread. */
     CALL_MACHINE(84, Role.CLIENT, Purpose.STATE_ACCESS),
 
     /**
@@ -321,8 +321,8 @@ public enum CallKind {
     }
 
     /**
-     * Returns whether this call should go to another replica if the receiving replica is being moved away. Such a
-     * replica might stop before it learns the call's outcome.
+     * Returns whether this call should avoid a replica that is being moved to another host. Such a replica might stop
+     * before it learns the call's outcome.
      */
     public boolean needsSettledReplica() {
         return purpose == Purpose.COMMAND || purpose == Purpose.STATE_ACCESS;

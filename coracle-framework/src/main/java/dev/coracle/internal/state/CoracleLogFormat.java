@@ -78,7 +78,8 @@ public final class CoracleLogFormat implements LogFormat {
 
     @Override
     public EntryInfo entryInfo(long index, byte @Nullable [] context) {
-        // The context starts with the timestamp. Ignore any further bytes, so that later versions can add fields.
+        // The entry's context starts with its timestamp. Ignore any further bytes, so that later versions can add
+        // fields.
         return context == null || context.length < Long.BYTES
                 ? EntryInfo.of(index, null)
                 : EntryInfo.of(

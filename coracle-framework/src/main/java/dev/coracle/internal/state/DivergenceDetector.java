@@ -20,19 +20,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects members that have applied different entries, by comparing the values of their {@link AppliedEntryHashChain}.
- * With each heartbeat, the leader sends its latest hash (a <em>claim</em>), and the index up to which a majority has
- * confirmed its hashes. A follower replies with its own hash at the latest such index that it has reached (a
- * <em>report</em>). Both hashes cover only committed entries, so they stay valid across leader changes.
+ * With each heartbeat, the leader sends its latest hash and that hash's log index (a <em>claim</em>). It also sends the
+ * index up to which a majority has confirmed its hashes. A follower replies with its own hash for the latest claim
+ * whose index it has applied (a <em>report</em>). Both hashes cover only committed entries, so they stay valid across
+ * leader changes.
  *
  * <p>If the hashes differ, the member in the minority stops. A leader stops if a majority differs from it. A follower
- * stops once the leader reports that a majority agrees with the leader. If neither side has a majority, for example in
- * a cluster of two, the follower stops after {@link #MAX_MISMATCH_HEARTBEATS} heartbeats.
+ * stops once it learns that a majority agrees with the leader. If neither side has a majority, for example in a cluster
+ * of two, the follower stops after {@link #MAX_MISMATCH_HEARTBEATS} heartbeats.
  */
 public final class DivergenceDetector implements HeartbeatNotes {
 
     /**
-     * The number of heartbeats for which a follower whose hash differs from the leader's waits to learn which hash the
-     * majority has. After that, the follower stops.
+     * A follower whose hash differs from the leader's stops after this many heartbeats, even if it has not learned
+     * which hash the majority has.
      */
     static final int MAX_MISMATCH_HEARTBEATS = 10;
 
@@ -48,7 +49,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private static final int CLAIM = 1;
     private static final int REPORT = 2;
 
-    /** A mismatch found by a follower, and the number of heartbeats that showed it. */
+    /** A difference between this follower's hash and the leader's, and for how many heartbeats it has lasted. */
     private record Mismatch(long leader, Point own, Point leaderPoint, int heartbeats) {}
 
     /** A leader's hash at an index that this member has not reached yet. */
@@ -78,8 +79,8 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private final Map<Long, Integer> omitted = new HashMap<>();
 
     /**
-     * The hashes that this member has recently sent as leader. A follower responds with its own hash at the same index.
-     * By then, this member's hash chain may have dropped that index, so a copy is kept here.
+     * The hashes that this member has recently sent as leader, kept for comparison with the followers' responses. The
+     * hash chain itself may have discarded a hash by the time that a response arrives.
      */
     private final ArrayDeque<Point> sentClaims = new ArrayDeque<>();
 
@@ -186,8 +187,8 @@ public final class DivergenceDetector implements HeartbeatNotes {
             report = null;
             mismatch = null;
         }
-        // Keep an earlier hash from the leader until this member reaches its index. If each newer hash replaced it, a
-        // lagging follower would never get to compare any.
+        // Keep the leader's hash until this member has applied its index, even if newer hashes arrive. Otherwise a
+        // lagging follower would never reach the index of the hash that it holds, and would compare none.
         Claim pending = pendingClaim;
         if (pending != null && chain.index() >= pending.point.index()) {
             pendingClaim = null;
@@ -230,7 +231,7 @@ public final class DivergenceDetector implements HeartbeatNotes {
     private void stopIfDiverged(long leader, long confirmed) {
         Mismatch found = mismatch;
         if (found == null || found.leader != leader) {
-            return; // A majority for this leader cannot settle a hash mismatch with an earlier leader.
+            return; // No mismatch, or one with an earlier leader, which this leader cannot settle.
         }
         boolean outvoted = confirmed >= found.leaderPoint.index();
         if (outvoted || found.heartbeats > MAX_MISMATCH_HEARTBEATS) {
@@ -306,8 +307,8 @@ public final class DivergenceDetector implements HeartbeatNotes {
     }
 
     /**
-     * Returns the index up to which a majority's hashes match this member's. In a joint configuration, both majorities
-     * must match.
+     * Returns the index up to which a majority of the voters have the same hashes as this member. A joint configuration
+     * needs a majority of both voter sets.
      */
     private long confirmed() {
         Membership members = membership.get();

@@ -31,8 +31,8 @@ public interface LogFormat {
     byte[] wrap(byte[] command);
 
     /**
-     * Returns the codec for application commands in this log format: either {@code commands}, or a variant that makes
-     * no defensive copies. The variant is safe if {@link #wrap} and {@link #decode} already copy the bytes.
+     * Returns the codec for application commands in this log format. The default is {@code commands}. A format whose
+     * {@link #wrap} and {@link #decode} already copy the bytes may return a variant that makes no defensive copies.
      */
     default <C> Codec<C> commandCodec(Codec<C> commands) {
         return commands;
@@ -63,7 +63,10 @@ public interface LogFormat {
     /** Called on the applier thread after an entry is applied, with the entry's context, if any, and its result. */
     void applied(byte @Nullable [] context, @Nullable Object result);
 
-    /** Encodes the context of a configuration change: the details of each member it names, in the same order. */
+    /**
+     * Encodes the context of a configuration change. {@code known} has the details of the affected members, in the
+     * order in which the change lists them.
+     */
     Bytes changeContext(List<MemberTable.Details> known);
 
     /** Decodes the member details in a configuration change, by member ID. */
@@ -80,6 +83,9 @@ public interface LogFormat {
      */
     SnapshotHeader readHead(InputStream in, ConfState configuration, MemberTable previous) throws IOException;
 
-    /** Returns the configuration before the first entry, which is empty if the first entries define it. */
+    /**
+     * Returns the Raft configuration that applies before the first log entry. It is empty if this format adds the
+     * initial members through log entries.
+     */
     ConfState initialConfiguration(List<Member> firstMembers);
 }

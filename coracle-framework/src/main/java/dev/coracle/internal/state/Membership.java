@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The members as of an index.
+ * A group's members as of a log index.
  *
- * @param index the index at which this membership took effect
- * @param table the members' details
+ * @param index the log index at which this membership took effect
+ * @param table the members' details, such as their addresses
  * @param configuration the voters and learners
  */
 public record Membership(long index, MemberTable table, ConfState configuration) {
     public static final Membership NONE = new Membership(0, MemberTable.EMPTY, ConfState.EMPTY);
 
-    /** Returns the membership before the first entry of a group that requires a minimum version from its creation. */
+    /** Returns an empty initial membership for a new group that requires {@code version} of all its members. */
     public static Membership requiring(CompatibilityVersion version) {
         return new Membership(0, MemberTable.EMPTY.withRequired(version), ConfState.EMPTY);
     }

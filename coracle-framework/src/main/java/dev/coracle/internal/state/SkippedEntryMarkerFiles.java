@@ -27,7 +27,8 @@ public record SkippedEntryMarkerFiles(Disk disk, Path directory) {
 
     /**
      * Creates and deletes {@code skip.*} files at startup, so that they match the {@code configured} entries. A file
-     * with a different cluster ID dates from before a recovery, and is kept if its entry is committed.
+     * that names another cluster ID was written before a recovery changed the ID. Such a file is kept if its entry is
+     * committed.
      *
      * @param commit the log's commit index
      */

@@ -37,7 +37,10 @@ public final class MemberStatusRpc {
         return ask(caller, 0, member, TIMEOUT);
     }
 
-    /** Requests a member's report with an explicit cluster ID, for clients, whose {@link Caller} does not add one. */
+    /**
+     * Requests a member's report on behalf of a client. The cluster ID is a parameter because a client's {@link Caller}
+     * does not supply one.
+     */
     public static CompletableFuture<MemberReport> ask(Caller caller, long clusterId, Member member, Duration timeout) {
         byte[] request = ReceiverIdCheck.append(new ByteWriter(), member.id());
         CompletableFuture<byte[]> reply =

@@ -41,8 +41,8 @@ public final class CheckpointFormatActivator {
     }
 
     /**
-     * While this member is the leader, tries once per election timeout to make the cluster require checkpoint support.
-     * Polling ends once the cluster requires it.
+     * If this member is the leader, tries to raise the cluster's required version to the one that allows checkpoints.
+     * Repeats once per election timeout until the version has been raised.
      */
     public void poll() {
         if (replica.required().covers(CompatibilityVersion.CHECKPOINTS)) {

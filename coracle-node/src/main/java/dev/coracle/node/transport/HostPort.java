@@ -59,7 +59,8 @@ public record HostPort(String host, int port) {
             throw new IllegalArgumentException(field + " " + address + " must be host:port");
         }
         String digits = address.substring(colon + 1);
-        // Five digits cannot overflow an int. The digits are checked here because parseInt would also accept a sign.
+        // Validate the port before calling parseInt, which would accept a sign. At most five digits cannot overflow an
+        // int.
         boolean number =
                 digits.length() <= 5 && !digits.isEmpty() && digits.chars().allMatch(c -> c >= '0' && c <= '9');
         int port = number ? Integer.parseInt(digits) : -1;

@@ -16,7 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** SOFAJRaft's RPC client. It leaves the search for the leader to its user, so after a failure the next node is asked. */
+/**
+ * A client that uses SOFAJRaft's RPC client. That library does not find the leader, so this class tries the next node
+ * after a failure.
+ */
 public final class JRaftClient implements Target {
     private final RpcOptions options = new RpcOptions();
     private final RpcClient client;
@@ -28,8 +31,8 @@ public final class JRaftClient implements Target {
         CommandSerializer.register();
         peers = JRaftNode.peers(site);
         RaftRpcFactory factory = RpcFactoryHelper.rpcFactory();
-        // Configure the client as a node's process does, so that responses that arrive together are not first handed to
-        // another thread.
+        // Use the same RPC settings as a node's process. They avoid a handoff to another thread for responses that
+        // arrive together.
         factory.ensurePipeline();
         client = factory.createRpcClient();
         client.init(options);

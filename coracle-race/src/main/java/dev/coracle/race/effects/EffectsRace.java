@@ -38,8 +38,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effects benchmark. It runs durable members or hosts in this process, and alternates between two loads to compare
- * them.
+ * The benchmark for events, messages and timers. It runs members or hosts with on-disk logs in this process, and
+ * alternates between two workloads to compare them.
  */
 final class EffectsRace implements AutoCloseable {
     private static final int IN_FLIGHT = 1024;
@@ -48,7 +48,7 @@ final class EffectsRace implements AutoCloseable {
     private static final byte[] PLAIN = Actor.command(Actor.PLAIN, 0);
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-    /** Sends one request. Each call gets a different number. */
+    /** Sends one request of a workload. {@code number} is different for each request. */
     private interface Request {
         CompletableFuture<?> send(long number);
     }

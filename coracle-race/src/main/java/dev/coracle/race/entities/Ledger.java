@@ -10,7 +10,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A set of accounts on the hosts, implemented with or without entities, and the load that deposits to them. */
+/**
+ * The bank accounts of a benchmark, and a workload that deposits money into them. The accounts may or may not be
+ * entities.
+ */
 final class Ledger {
     private static final int OPENING_IN_FLIGHT = 4096;
 

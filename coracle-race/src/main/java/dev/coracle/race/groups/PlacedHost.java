@@ -28,8 +28,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A child process of {@code race groups grow}, which runs one host of shards that have three replicas each. It responds
- * to each command with a number.
+ * A child process of the {@code race groups grow} benchmark. It runs one host of a cluster whose shards have three
+ * replicas each, and responds to each input command with a number.
  */
 final class PlacedHost implements StorageObserver {
     static final String SHARDS = "recent";
@@ -39,8 +39,8 @@ final class PlacedHost implements StorageObserver {
     static final int KEPT_COMMANDS = 500;
 
     /**
-     * The bytes that a shard keeps per command. The state must be large compared with the entries that the shared log
-     * temporarily holds.
+     * The bytes of state that a shard keeps per command. This is large so that the states use far more memory than the
+     * entries that the shared log temporarily holds.
      */
     private static final int KEPT_BYTES = 1 << 10;
 
@@ -58,7 +58,7 @@ final class PlacedHost implements StorageObserver {
          * state machines of removed replicas, if they have leaked.
          */
         STATES,
-        /** The bytes that the log has synced. */
+        /** The total number of bytes that this host's log has synced to disk. */
         WRITTEN,
         PROCESSOR_NANOS,
         /** The number of replicas on this host whose state machine has become non-empty. */

@@ -39,7 +39,10 @@ final class ScriptNode {
 
     private static final ConfChangeCodec CODEC = new NewestEtcdCodec();
 
-    /** The pending work of the storage thread. It is bounded because the environment limits the messages in flight. */
+    /**
+     * The pending work of the storage thread. The test environment limits the messages in flight, which bounds this
+     * queue.
+     */
     final Queue<Message.StorageAppend> appendWork = new ArrayDeque<>();
 
     /** The pending work of the apply thread. */
@@ -68,13 +71,13 @@ final class ScriptNode {
      */
     private boolean hasFetchedToApply;
 
-    /** The state after the entry that was applied last: the snapshot that this node sends. */
+    /** A snapshot of the state after the last applied entry. As leader, this node sends it to followers. */
     private Snapshot newest;
 
     /**
      * The last applied index and term, and the current configuration. A restart resumes from these values. A snapshot
-     * from the leader updates this field but not {@link #newest}. This imitates etcd's test runner, which keeps its old
-     * state when it receives a snapshot.
+     * from the leader updates this field, but leaves the state in {@link #newest} unchanged, as etcd's test runner
+     * does.
      */
     private SnapshotMetadata applied;
 
@@ -257,7 +260,7 @@ final class ScriptNode {
     }
 
     /**
-     * A storage that reads entries from the in-memory log. As its snapshot, it always returns the state machine's
+     * A storage that reads entries from the in-memory log. When asked for a snapshot, it returns the state machine's
      * newest state, rather than the state at which the log was compacted.
      */
     private final class NewestSnapshotStorage implements Storage {

@@ -251,8 +251,8 @@ public final class HistoryPicture {
     }
 
     /**
-     * Computes the x coordinates of the start and end of each bar. A later time is always further right, but distances
-     * are not proportional to time: they are stretched so that each bar is wide enough for its label.
+     * Computes the x coordinates of the start and end of each bar. Later times are always further right, but the axis
+     * is not to scale. It is stretched so that each bar is wide enough for its label.
      */
     private static Map<Moment, Integer> places(List<Bar> bars) {
         TreeSet<Moment> times = new TreeSet<>();

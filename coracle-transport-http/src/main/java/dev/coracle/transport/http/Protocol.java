@@ -66,7 +66,7 @@ final class Protocol {
         return text != null && HEX.matcher(text).matches() ? Long.parseUnsignedLong(text, 16) : null;
     }
 
-    /** Checks whether the version headers of a request are compatible with this node. */
+    /** Returns whether the etcd versions in a request's headers are compatible with this node's version. */
     static boolean fitsCaller(HttpHeaders request) {
         Version caller = Version.of(request.get(SERVER_VERSION));
         Version least = Version.of(request.get(MIN_CLUSTER_VERSION));

@@ -35,9 +35,8 @@ record SnapshotMessage(byte[] before, byte[] after) {
     static SnapshotMessage of(Codec<Message> codec, Message.InstallSnapshot message, int dataBytes) {
         byte[] encoded = codec.encode(message);
         if (dataBytes == 0) {
-            // The snapshot's data is empty, so put the whole message into the part that is sent after the data. This
-            // way, nothing is sent until the stored snapshot has been read to its end, which is when corruption is
-            // detected.
+            // The snapshot's data is empty, so put the whole message into the second part. That part is sent only after
+            // the stored snapshot has been read to its end, so a corrupt snapshot is detected before anything is sent.
             return new SnapshotMessage(new byte[0], encoded);
         }
         try {

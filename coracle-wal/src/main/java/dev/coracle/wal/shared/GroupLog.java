@@ -40,8 +40,8 @@ final class GroupLog {
     private GroupImage.@Nullable Received received;
 
     /**
-     * The ID of the last journal compaction for which a copy of this log was saved, or during which the group was
-     * created.
+     * The ID of the last journal compaction for which this log was copied. Initially, the ID that was current when the
+     * group was created.
      */
     private long imageRound;
 
@@ -56,8 +56,8 @@ final class GroupLog {
     private @Nullable GroupStorageException failure;
 
     /**
-     * The index up to which entries may be deleted from disk. A committed snapshot whose record is durable always
-     * covers this index.
+     * The index up to which entries may be deleted from disk. It never exceeds the index of a committed snapshot that
+     * is durably recorded in the journal.
      */
     private long releasedIndex;
 
@@ -81,11 +81,11 @@ final class GroupLog {
     }
 
     /**
-     * Appends entries and then a hard state. If the entries do not continue the log, an exception is thrown and nothing
-     * changes.
+     * Appends entries and then a hard state. If the entries would leave a gap or replace committed entries, this method
+     * throws and changes nothing.
      *
-     * @return true if the change must be synced. That is always so unless it only advances the commit index, without
-     *     committing a new snapshot
+     * @return whether the change must be synced. The result is false only if the change merely advances the commit
+     *     index, and does not commit a new snapshot
      */
     synchronized boolean append(long round, HardState next, List<Entry> entries) {
         beforeChange(round);
@@ -169,8 +169,8 @@ final class GroupLog {
      */
     synchronized boolean release(long round, long index) {
         if (index <= chain.baseIndex()) {
-            // The log no longer contains these entries, possibly because a snapshot from the leader replaced it. The
-            // files that held the entries may still have to be deleted.
+            // These entries are already gone from the log, for example because a snapshot from the leader replaced
+            // them. Their files may still have to be deleted.
             boolean isNew = index > releasedIndex;
             releasedIndex = Math.max(releasedIndex, index);
             return isNew;
@@ -194,14 +194,18 @@ final class GroupLog {
         return newestSnapshot(state.commit());
     }
 
-    /** Returns the index up to which the group needs no entries any more. */
+    /**
+     * Returns the index up to which the group's entries are no longer needed. For a dropped group, that is
+     * {@code Long.MAX_VALUE}.
+     */
     synchronized long baseIndex() {
         return isDropped() ? Long.MAX_VALUE : chain.baseIndex();
     }
 
     /**
-     * Returns the entry files that must be kept, or null if no file may be deleted now. The result is null if the group
-     * has been dropped, or if a crash could still undo the snapshot that made older files obsolete.
+     * Returns the entry files that must be kept; all others may be deleted. Returns null if no file may be deleted now.
+     * That is the case if the group has been dropped, or if the snapshot that made older files obsolete is not durable
+     * yet.
      */
     synchronized @Nullable List<EntryFile> neededFiles() {
         return !isDropped() && chain.baseIndex() <= releasedIndex ? chain.files() : null;
@@ -275,8 +279,8 @@ final class GroupLog {
     }
 
     /**
-     * Adds the next entries of a read to {@code page} if they are in memory, and returns null. If the next entry is on
-     * disk instead, returns the file from which the caller must read it.
+     * Continues a read. If the next entries are in memory, adds them to {@code page} and returns null. If they are on
+     * disk, returns the file from which the caller must read them.
      */
     synchronized @Nullable EntryFile fillOrLocate(Page page) {
         EntryChain source = chainOf(page.next());

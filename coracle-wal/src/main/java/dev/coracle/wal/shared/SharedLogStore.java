@@ -49,7 +49,7 @@ public final class SharedLogStore implements LogStore {
      */
     private final Journal journal;
 
-    /** Whether a record was added since the last sync that {@link #sync} must make durable. */
+    /** Whether the journal has an unsynced record that {@link #sync} must make durable. */
     private boolean mustSync;
 
     /** The estimated heap size of the journal records that the compaction in progress will remove from memory. */
@@ -59,9 +59,8 @@ public final class SharedLogStore implements LogStore {
     private int drops;
 
     /**
-     * The number of file writes that background compaction had completed when {@link #makeRoom} last refused a write.
-     * If this number increases between refusals, compaction is making progress. It stops increasing if compaction or
-     * the storage thread hangs.
+     * The number of file writes that background compaction had completed when {@link #makeRoom} last refused a write. A
+     * higher number at the next refusal shows that compaction is making progress, rather than hanging.
      */
     private volatile long filedAtRefusal;
 

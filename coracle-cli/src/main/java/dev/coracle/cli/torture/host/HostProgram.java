@@ -86,7 +86,7 @@ public final class HostProgram {
         }
     }
 
-    @SuppressWarnings("deprecation") // Only the deprecated bank example tests state machines' timers and keys.
+    @SuppressWarnings("deprecation") // The deprecated bank example is needed to test timers and idempotency keys.
     private static RaftHostBuilder withMachines(GroupType<?, ?, ?> map, Path statement) {
         return BankHost.declare(RaftHost.builder(), statement).shards(ShardedMap.NAME, map, ShardedMap.SHARDS);
     }

@@ -26,11 +26,15 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Imports one file into an entity type. The import closes all shards, clears what an earlier run has left, loads the items,
- * marks all shards as loaded, and opens them. Opening shard 0 commits the import: a later run then only opens the others.
+ * Imports one file into an entity type. The import first stops all shards from running commands, and deletes the data
+ * of any unfinished import. It then loads the file, marks all shards as loaded, and lets them run commands again. The
+ * import is committed when shard 0 resumes. If it is interrupted after that, a retry only resumes the other shards.
  */
 public final class EntityImporter {
-    /** The size of the items in one request. Each shard has one request in flight, and buffers the next one. */
+    /**
+     * The target size of one request to a shard. Each shard has one request in flight, while the next one is being
+     * filled.
+     */
     private static final int REQUEST_BYTES = 48 << 10;
 
     /** The maximum size of an item, which allows for the keys and schemas around a value of the maximum size. */
@@ -106,7 +110,10 @@ public final class EntityImporter {
         }
     }
 
-    /** Opens the shards that a run has closed before it found data in another shard. */
+    /**
+     * Lets shards run commands again after an import was refused because some shard already has data. Affects only the
+     * shards that the import has blocked but not loaded.
+     */
     private void reopenUnloadedShards() throws IOException {
         List<Status> statuses = shards.statuses();
         if (statuses.stream()
@@ -231,7 +238,7 @@ public final class EntityImporter {
             sendWhileAbove(2L * REQUEST_BYTES);
         }
 
-        /** Waits until at most the given number of bytes are unconfirmed. */
+        /** Sends queued items to the shard until at most {@code bytes} bytes remain that it has not stored. */
         void sendWhileAbove(long bytes) throws IOException {
             while (unconfirmedBytes > bytes) {
                 ExportImportRequest.Step step = (inFlight == null ? send() : inFlight).await();

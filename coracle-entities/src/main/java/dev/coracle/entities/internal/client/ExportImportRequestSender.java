@@ -41,7 +41,10 @@ public record ExportImportRequestSender(String type, EntityShardRouter router) {
                 router.shards(), shard -> send(shard, new ExportImportRequest.ReadStatus(), Status.CODEC::decode));
     }
 
-    /** Changes the fences one after another, beginning with shard 0. Fails if a fence differs from the given status. */
+    /**
+     * Applies {@code change} to each shard's fence (its freeze and import state), beginning with shard 0. Fails if a
+     * fence to be changed no longer matches {@code expected}.
+     */
     void changeFences(List<Status> expected, UnaryOperator<ShardFence> change) throws IOException {
         for (int shard = 0; shard < expected.size(); shard++) {
             ShardFence before = expected.get(shard).fence();

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of rows, merged from several shards in key order. The page has no holes: it includes every requested row of
- * those shards up to its last row.
+ * One page of rows, merged from several shards in key order. The page has no gaps: if a requested row in any of the
+ * shards sorts before the page's last row, it is in the page.
  */
 record MergedShardResultPage<V>(List<Page.Entry<byte[], V>> rows, boolean hasMore) {
     /** Requests a {@link ShardRowPage} from every shard, and merges them into one page. */

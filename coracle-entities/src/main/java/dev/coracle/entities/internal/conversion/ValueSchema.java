@@ -10,11 +10,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The schema of an encoded value: the value's type, together with the declarations of its writer. Immutable. */
+/**
+ * The immutable schema of an encoded value. It holds the value's type, and the schema changes that the writing
+ * application declared, such as renamed or dropped fields.
+ */
 public final class ValueSchema {
     private static final int MAX_CACHED = 4096;
 
-    /** The schemas that were decoded recently, by ID. Shards share these instances, and calls need not decode them. */
+    /**
+     * The recently decoded schemas, by ID. All shards share this cache, so that a schema is not decoded for each
+     * request.
+     */
     private static final Map<Long, ValueSchema> CACHE = new ConcurrentHashMap<>();
 
     /** The first eight bytes of the SHA-256 hash of {@link #bytes}. */
@@ -23,7 +29,7 @@ public final class ValueSchema {
     public final byte[] bytes;
     public final ValueType type;
 
-    /** The schema without declarations, in the format that earlier releases read. */
+    /** This schema in the format that earlier releases read, which omits declared changes such as renamed fields. */
     public final byte[] shape;
 
     /** Converts between encoded values and their generic representation. */
@@ -68,7 +74,7 @@ public final class ValueSchema {
         return withId(inline.schemaId(), inline::schema);
     }
 
-    /** Returns an encoded value of this schema with a tag that contains the whole schema. */
+    /** Returns the encoded {@code value}, tagged with a full copy of this schema. */
     public byte[] inline(byte[] value) {
         return SchemaTaggedValue.inline(id, bytes, value);
     }

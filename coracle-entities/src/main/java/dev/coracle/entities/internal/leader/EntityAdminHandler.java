@@ -99,7 +99,7 @@ record EntityAdminHandler(
         if (level < RowValueFormats.Parked.PAUSE_LEVEL) {
             return levelTooLow("pausing", "would ignore the pause");
         }
-        // An imported file may have the former name of a class or task type, or one that no longer exists.
+        // A pause in an imported file may name a class or task type that has since been renamed or removed.
         TaskDefinition<?, ?> task = schemas.own.taskNamed(requested);
         String commandClass = task != null ? task.name() : schemas.own.currentName(requested);
         List<String> known = Stream.concat(
@@ -129,7 +129,9 @@ record EntityAdminHandler(
         return new ShardResponse(ShardRequest.ListPaused.CLASSES.encode(paused.inThisShard()), null, null);
     }
 
-    /** Returns the row key of the task that has the given parked row, or null if that row does not belong to a task. */
+    /**
+     * Returns the storage key of the parked task with the given ID, or null if the ID does not identify a parked task.
+     */
     private byte @Nullable [] taskRowOf(ParkedJobId id) {
         RowValueFormats.Parked work = batch.parking.get(id);
         byte[] row = work == null ? null : work.timerRow();

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds the outcome of a task's attempt to a batch. A returned command replaces the task with a timer that is due at once, so
- * the command takes effect at most once, and is parked, paused and held back like any other timer.
+ * Writes the outcome of an attempt to run a task into the leader's uncommitted changes. If the task's handler returned
+ * a command, the task is replaced by a timer that runs the command immediately. The command thus takes effect at most
+ * once, and is retried or paused like any other timer.
  */
 final class TaskOutcomeWriter {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
@@ -44,12 +45,15 @@ final class TaskOutcomeWriter {
         return stored != null
                 && stored.id() == attempt.task.id()
                 && stored.failures() == attempt.task.failures()
-                // An operator's retry resets the number of failures.
+                // Also compare the due time, because an operator's retry resets the failure count.
                 && stored.dueMillis() == attempt.task.dueMillis()
                 && batch.timers.hasOwner(attempt.row);
     }
 
-    /** Adds the outcome to the batch and returns true, unless the attempt is no longer current. */
+    /**
+     * Writes the attempt's outcome to {@code batch} and returns true. Returns false instead if {@code isCurrent} is
+     * false.
+     */
     boolean write(RunningTaskAttempt<?, ?> attempt, UncommittedBatchState batch) {
         if (!isCurrent(attempt, batch)) {
             return false;
@@ -98,7 +102,10 @@ final class TaskOutcomeWriter {
         }
     }
 
-    /** Logs the 1st, 2nd, 4th, 8th and so on failure, and remembers a failure that keeps recurring. */
+    /**
+     * Records the failure of a task that has failed repeatedly. Also logs the failure if the shard's failure count is a
+     * power of two.
+     */
     private void note(RunningTaskAttempt<?, ?> attempt, @Nullable String failure, UncommittedBatchState batch) {
         String type = attempt.task.type();
         if (!batch.tasks.hasRetries(type)) {

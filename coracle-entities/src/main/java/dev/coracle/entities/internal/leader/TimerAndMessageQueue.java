@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class TimerAndMessageQueue {
     /**
-     * The retry time of a timer or message that is suspected of crashing a leader. This time puts it before all other
-     * retries.
+     * The retry time of a timer or message that is suspected of crashing a leader. Retries are ordered by time, so 0
+     * makes such work come first.
      */
     static final long SUSPECT_MILLIS = 0;
 
@@ -37,7 +37,10 @@ final class TimerAndMessageQueue {
         this.batch = batch;
     }
 
-    /** Returns the delay before the next attempt at work that has just failed, and had failed that often before. */
+    /**
+     * Returns the delay before a failed timer, message or task is retried. The delay doubles with each earlier failure,
+     * up to a limit.
+     */
     static long backoffMillis(int earlierFailures) {
         return Math.min(1000L << Math.min(earlierFailures, 20), MAX_BACKOFF_MILLIS);
     }
@@ -127,8 +130,8 @@ final class TimerAndMessageQueue {
     }
 
     /**
-     * Sets a failed timer or message aside for a retry with exponential backoff. Also resets its count of suspected
-     * leader crashes, because this attempt ended without a crash.
+     * Schedules a retry of a failed timer or message, with exponential backoff. This attempt did not crash the leader,
+     * so the count of leader crashes that are blamed on {@code job} is reset.
      */
     void park(PendingTimerOrMessage job, String reason) {
         RowValueFormats.Failures before = failuresOf(job);
@@ -139,8 +142,8 @@ final class TimerAndMessageQueue {
     }
 
     /**
-     * Sets a timer or message aside as suspected of causing a crash, because the previous leader started it and did not
-     * finish.
+     * Schedules a retry of a timer or message that the previous leader started but did not finish. Marks {@code job} as
+     * suspected of crashing that leader.
      */
     void parkAsSuspect(PendingTimerOrMessage job) {
         RowValueFormats.Failures before = failuresOf(job);

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 /** Implements {@link Table.View} as a key range of one entity's table. */
 class EntityTableRangeView<K, V> implements Table.View<K, V> {
     /**
-     * Identifies the rows of one entity's table, by their key prefix.
+     * The key prefix under which one entity's table is stored, with the objects needed to access its rows.
      *
      * @param check throws an exception if the table may no longer be used
      */
@@ -31,7 +31,7 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
             HandlerExecutionScope scope,
             Runnable check) {}
 
-    /** A whole table that can also be modified. */
+    /** A modifiable view of all rows of one entity's table. */
     static final class Writable<K, V> extends EntityTableRangeView<K, V> implements Table.Rows<K, V> {
         private final Consumer<Batch.Write> writes;
 
@@ -139,7 +139,7 @@ class EntityTableRangeView<K, V> implements Table.View<K, V> {
                 found.hasMore());
     }
 
-    @SuppressWarnings("unchecked") // The table's codec decodes values of type V.
+    @SuppressWarnings("unchecked") // The cast is safe: the table's codec decodes values of type V.
     private V decode(byte[] value) {
         return (V) place.scope.decode(
                 () -> place.schemas.decodeRow(place.table.name(), value),

@@ -28,7 +28,10 @@ public final class ServiceAndTaskHandlerRegistry {
         container = Objects.requireNonNull(value, "container");
     }
 
-    /** Returns false while a command that asks for the given service must wait. */
+    /**
+     * Returns false while the dependency injection container is not ready to supply the given service. Commands that
+     * need the service must wait.
+     */
     public boolean isReady(Class<?> type) {
         EntityHost.Container current = container;
         return current == null || services.containsKey(type) || current.isReady(type);
@@ -40,15 +43,21 @@ public final class ServiceAndTaskHandlerRegistry {
         return registered != null ? type.cast(registered) : current == null ? null : current.service(type);
     }
 
-    /** Returns the handler of a task type, or null if there is none or the container is not running. */
-    @SuppressWarnings("unchecked") // A handler is registered only for a task with the same type arguments.
+    /**
+     * Returns the handler of a task type, or null if there is none. Asks the dependency injection container only while
+     * that container is running.
+     */
+    @SuppressWarnings("unchecked") // Safe: a handler has the same type arguments as its task.
     public <S, I> @Nullable TaskHandler<S, I> handler(Task<S, I> task) {
         TaskHandler<S, I> registered = (TaskHandler<S, I>) handlers.get(task);
         EntityHost.Container current = container;
         return registered != null || current == null || !current.isRunning() ? registered : current.handler(task);
     }
 
-    /** Returns false while the container is starting or stopping, so that a missing handler is no cause for a warning. */
+    /**
+     * Returns false while the dependency injection container is starting or stopping. Handlers may be missing during
+     * that time.
+     */
     public boolean isRunning() {
         EntityHost.Container current = container;
         return current == null || current.isRunning();

@@ -9,9 +9,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * The environment of a shard that runs without a host.
+ * The environment of a shard that runs in a unit test, without a host.
  *
- * @param blockingExecutor receives the attempts at tasks, and must run them outside of {@code decide}
+ * @param blockingExecutor runs the task handlers; it must not run them during the state machine's {@code decide} call
  */
 public record UnitTestShardEnvironment(
         ServiceAndTaskHandlerRegistry services, Supplier<Instant> clock, Executor blockingExecutor, Instant start)
@@ -29,7 +29,7 @@ public record UnitTestShardEnvironment(
 
     @Override
     public long nanoTime() {
-        // The product may overflow, which is harmless because only differences count.
+        // The multiplication may overflow. That is harmless, because callers only subtract these values.
         return Duration.between(start, clock.get()).toMillis() * 1_000_000;
     }
 

@@ -44,7 +44,9 @@ public final class EntityTimerStore {
         }
     }
 
-    /** Returns whether a timer's entity still exists. False once it has been deleted, even if it was created again. */
+    /**
+     * Returns whether the entity that scheduled a timer still exists. A new entity with the same key does not count.
+     */
     public boolean hasOwner(byte[] row) {
         RowValueFormats.State state = rows.get(RowKeys.state(RowKeys.entityOf(row)), RowValueFormats.STATE);
         return state != null && state.incarnation() == RowKeys.numberOf(row);

@@ -65,8 +65,8 @@ public abstract class Intake {
     }
 
     /**
-     * Checks whether the call has lost its memory reservation because the budget was used up. Such a call is about to
-     * be refused.
+     * Returns whether this call's reserved memory was taken away because the memory budget ran out. Such a call is
+     * about to be refused.
      */
     final boolean isEvicted() {
         return claim != null && claim.isEvicted();
@@ -85,8 +85,8 @@ public abstract class Intake {
         // Count the request at its decompressed size.
         requestBytes = bytes;
         done = unary;
-        // Once a unary request is being served, its memory reservation must not be taken away. Losing the reservation
-        // would refuse the call, and a refusal tells the client that the request had no effect.
+        // Make a unary request's memory reservation irrevocable before serving the request. If it were revoked later,
+        // the call would be refused, and the client would wrongly conclude that the request had no effect.
         return recount() && (!unary || Objects.requireNonNull(claim).maybePin());
     }
 

@@ -24,8 +24,8 @@ final class ResponseRoom {
     private final Set<Share> waitingShares = new LinkedHashSet<>();
 
     /**
-     * The total memory reserved for responses. It can exceed {@link #maxBytes} only if a single response is larger than
-     * that limit.
+     * The total memory reserved for responses. It exceeds {@link #maxBytes} only while that memory belongs to one
+     * oversized response.
      */
     private long usedBytes;
 
@@ -36,7 +36,10 @@ final class ResponseRoom {
     /** How urgently other calls need the memory that is reserved for one call's response. */
     enum Pressure {
         NONE,
-        /** Other calls on the same connection are waiting, or more than half of the budget is in use. */
+        /**
+         * Other calls on the same connection are waiting for memory, or more than half of the response memory is in
+         * use.
+         */
         LOW,
         /** Calls on other connections are waiting for memory. */
         HIGH
@@ -48,9 +51,8 @@ final class ResponseRoom {
         private long bytes;
 
         /**
-         * Whether this connection is the last to get memory. Set if the client fails to read one response while further
-         * responses on the same connection are waiting for memory. The client would probably not read the further
-         * responses either.
+         * Whether this connection has the lowest priority for memory. Set if its client leaves a response unread while
+         * more responses for that client are waiting for memory. The client would probably not read those either.
          */
         private boolean blamed;
 
@@ -94,16 +96,15 @@ final class ResponseRoom {
          * Replaces the current reservation with one of {@code size} bytes, and returns whether the memory was
          * available.
          *
-         * @param mayWait if true and the memory is unavailable, the reservation is queued until memory is released. If
-         *     false, the reservation is never queued, but may use most of the memory that is normally kept free for
-         *     smaller responses
+         * @param mayWait whether to queue the reservation if the memory is unavailable. A reservation that may not wait
+         *     is allowed to use most of the memory that is normally kept free for smaller responses
          */
         boolean maybeReserve(long size, boolean mayWait) {
             synchronized (ResponseRoom.this) {
                 long granted = bytes;
                 clear();
-                // A response may have grown while it waited for memory. Treat it as urgent if it needs at most twice
-                // the memory that was granted, so that it does not have to queue again.
+                // The response may have grown while it waited for memory. If it has at most doubled, let it use the
+                // memory that is normally kept free, so that it need not wait again.
                 boolean fits = size <= granted || share.fits(size, !mayWait || size <= 2 * granted);
                 if (fits) {
                     hold(size);
@@ -121,8 +122,8 @@ final class ResponseRoom {
 
         /** Releases the reserved memory, or stops waiting for memory. */
         void release() {
-            // Check isWaiting() first. A concurrent grant sets the reserved bytes before it clears the waiting state,
-            // so this order cannot miss both.
+            // Call isWaiting() before isHeld(). Another thread that grants memory makes isHeld() true before it makes
+            // isWaiting() false, so in this order at least one of the calls returns true.
             if (isWaiting() || isHeld()) {
                 synchronized (ResponseRoom.this) {
                     clear();

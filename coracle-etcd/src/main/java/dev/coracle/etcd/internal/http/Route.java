@@ -74,7 +74,10 @@ record Route(String method, Message request, Message response) {
         }
     }
 
-    /** Returns a route to an unimplemented method, which exists only so that the error can name an alternative. */
+    /**
+     * Returns a route to an unimplemented method. Such routes exist only so that the error response can suggest an
+     * alternative.
+     */
     private static Route unserved(String method) {
         return new Route(method, Messages.EMPTY, Messages.EMPTY);
     }

@@ -24,8 +24,8 @@ final class KeepAliveStream implements StreamHandler {
     private static final int MAX_UNANSWERED = 128;
 
     /**
-     * The number of lease renewals in progress, across all streams, at which each stream is limited to one renewal at a
-     * time. This limit is needed because the store itself does not limit renewals.
+     * When this many lease renewals are in progress across all streams, each stream may have only one in progress. The
+     * store itself does not limit renewals.
      */
     private static final int MAX_UNDER_WAY = 4096;
 

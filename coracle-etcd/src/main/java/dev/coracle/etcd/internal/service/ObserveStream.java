@@ -22,10 +22,16 @@ final class ObserveStream implements StreamHandler {
     private final Backend backend;
     private final Call call;
 
-    /** The election's key range. Null until the request has arrived and this member has caught up. */
+    /**
+     * The key range of the election's candidates. Null until the request has arrived and this member has the store's
+     * latest state.
+     */
     private @Nullable Span queue;
 
-    /** The position in the event history. Null until the current leader has been reported. */
+    /**
+     * This stream's position in the store's event history. Null until the election's current leader has been sent to
+     * the client.
+     */
     private @Nullable Cursor cursor;
 
     private @Nullable KeyValue leader;
@@ -79,16 +85,16 @@ final class ObserveStream implements StreamHandler {
     }
 
     /**
-     * Checks whether an event can affect the leader. While there is a leader, only events on its key matter, since
-     * later keys queue behind it.
+     * Returns whether an event can change the election's leader or its value. While there is a leader, only events on
+     * the leader's key can, because other candidates wait behind it.
      */
     private boolean matters(Event event) {
         return leader == null || leader.key().equals(event.entry().key());
     }
 
     /**
-     * Reports the leader at a revision if it has changed. Returns false if the report must wait until the call is
-     * ready.
+     * Sends the client the election's leader as of {@code revision}, unless that leader and value were sent last.
+     * Returns false if the call cannot accept a response now.
      */
     private boolean maybeReport(Span span, RevisionHistory history, long revision) {
         KeyValue first = backend.feed().queues().first(history, revision, span);

@@ -45,8 +45,7 @@ final class Watcher {
     private boolean sentEvents;
 
     /**
-     * The position of a response that is being sent in fragments, with the events that remain to be sent. Null if no
-     * such response is in progress.
+     * The remaining events of a response that is being sent in fragments, or null if no such response is in progress.
      */
     private @Nullable Batch unfinished;
 
@@ -88,9 +87,8 @@ final class Watcher {
     }
 
     /**
-     * Collects the events of the given revisions for one watch response. If the response must be split into fragments,
-     * only events of the last revision are left over. This is because all earlier revisions together are smaller than
-     * one fragment.
+     * Collects the events of the given revisions for one watch response. The revisions before the last always fit into
+     * one fragment. If the response must be fragmented, the remaining events therefore all belong to the last revision.
      */
     private Next collect(List<List<Event>> revisions, long oldest, long next, long maxBytes) {
         List<Event> events = new ArrayList<>();

@@ -16,8 +16,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the message gaps that this leader has found: recipients that disagree with this group about the last message
- * it delivered. Thread-safe.
+ * Tracks the message gaps that this leader has found. A gap means that this group and a recipient disagree about which
+ * of this group's messages was delivered last. Thread-safe.
  */
 public final class MessageGapTracker {
     private static final String GAP = "the two groups are from different moments";
@@ -77,9 +77,10 @@ public final class MessageGapTracker {
                             deadlineNanos,
                             ReplyCallbackFactory.<DeliveryReceipt>onDone(reply, receipt -> {
                                 EffectId delivered = state.lastMessageUpTo(group, receipt.last());
-                                // There is no gap if the recipient's last message lies between this group's last
-                                // delivered message before the query and the one after it. An exact match cannot be
-                                // required, because delivery continues while the query is in flight.
+                                // Messages are still delivered while the query is in flight, so an exact match cannot
+                                // be required. "before" and "delivered" are this group's last delivered message before
+                                // and after the query. There is a gap only if the recipient's last message is outside
+                                // that range.
                                 if (before.isAfter(receipt.last())
                                         || receipt.last().isAfter(delivered)) {
                                     note(group, target, receipt);
@@ -136,8 +137,8 @@ public final class MessageGapTracker {
     }
 
     /**
-     * Resumes message delivery to a recipient despite a gap, which is a disagreement about the last message delivered.
-     * If this leader knows of no gap yet, it first queries the recipient to detect one.
+     * Resumes message delivery to {@code group}, although that group disagrees with this one about the last message
+     * delivered. If this leader has not found such a disagreement yet, it first asks the group for its last message.
      */
     void accept(String group, long deadlineNanos, Reply<@Nullable Object> reply) {
         Runnable log = () -> logAcceptance(group, deadlineNanos, reply);

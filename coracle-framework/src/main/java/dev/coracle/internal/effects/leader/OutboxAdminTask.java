@@ -15,12 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operator's request about a group's effects (outgoing events, messages and timers). The response is the status of
- * those effects after the action.
+ * An operator's request to inspect or change a group's effects (outgoing events, messages and timers). The response is
+ * the status of the effects after the request.
  *
  * @param name the topic or group that the action applies to, or the empty string if the action needs none
- * @param id for {@code DROP}, the last event to drop. Other actions use the ID's index field to carry a numeric
- *     argument, such as a duration in milliseconds
+ * @param id for {@code DROP}, the last event to drop. For other actions, {@code id.index()} carries a numeric argument,
+ *     such as a duration in milliseconds
  * @param control the handler that performs the task on the leader; null in a client
  */
 public record OutboxAdminTask(
@@ -34,8 +34,8 @@ public record OutboxAdminTask(
         ACCEPT_GAP,
         MARK,
         /**
-         * Checks whether any messages to a group have been lost. Members that support only format level 7 know neither
-         * this action nor the actions declared after it.
+         * Checks whether any messages to a group have been lost. This action and the ones below it require a member
+         * that supports format level 8.
          */
         COMPARE,
         /**

@@ -32,8 +32,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     private final boolean leaderDecides;
 
     /**
-     * The maximum size of a command's log entry. On a host, the Raft node allows larger entries, because a command that
-     * is sent as a message between groups needs extra bytes.
+     * The maximum size of a command's log entry. On a host, this is lower than the Raft node's own limit, which leaves
+     * room for the extra bytes of a message between groups.
      */
     private final int maxProposalBytes;
 
@@ -94,7 +94,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     /**
-     * Returns whether the group has capacity for a command. Fails the reply if the group is full or is being deleted.
+     * Returns whether the group can accept a command. If the group has reached a memory limit or is being deleted,
+     * fails {@code reply} and returns false.
      */
     private boolean hasRoom(byte[] data, CommandAppendPreconditions needed, Reply<?> reply) {
         if (closure.refusesCommands()) {
@@ -130,8 +131,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
             clock.stamp(
                     deadlineNanos, reply, timeMillis -> propose.propose(entryOf(data, timeMillis), timeMillis, reply));
         } else {
-            // Take the timestamp from the local clock, without checking that clock against the other members' clocks.
-            // Effects are not enabled yet, so the other members may run a version that cannot report its time.
+            // Effects are not enabled yet, so the other members may run a version that cannot report its time. Use the
+            // local clock without comparing it to theirs.
             propose.propose(data, calendar.timeMillis(), reply);
         }
     }
@@ -146,8 +147,8 @@ public final class OutboxBackpressureGate implements CommandAdmissionGate {
     }
 
     /**
-     * Returns whether a client's entry has an idempotency key. Checking the entry's kind is enough, because a client
-     * sends the kind {@code EFFECTS} only for a command with such a key.
+     * Returns whether an entry that a client has proposed has an idempotency key. Clients use the entry kind
+     * {@code EFFECTS} only for commands with such a key.
      */
     private boolean hasKey(byte[] data) {
         return isNative && data[0] == EntryEnvelope.EFFECTS;

@@ -20,9 +20,10 @@ public sealed interface OutboxAndTimerLogEntry {
     byte[] encode();
 
     /**
-     * Enables effects for a group, and assigns its {@link EventSourceIdentity}, the ID under which it sends events and
-     * messages. A second entry of this type is ignored, unless the group is a copy that was restored under another
-     * name. Such a copy takes the new ID. It also drops its pending messages, because the original group delivers them.
+     * Enables effects for a group, and assigns the {@link EventSourceIdentity} under which the group sends events and
+     * messages. Later entries of this type are ignored, except in a copy of the group that was restored under another
+     * name. Such a copy adopts the new identity, and drops its pending messages, because the original group delivers
+     * them.
      */
     record Begin(long identity, String group, boolean active, long cluster) implements OutboxAndTimerLogEntry {
         @Override
@@ -66,8 +67,8 @@ public sealed interface OutboxAndTimerLogEntry {
         }
 
         /**
-         * Returns the idempotency key in an encoded entry, converted to the string form that {@link PendingSideEffect} uses
-         * for names.
+         * Extracts the idempotency key from an encoded {@code Keyed} entry, and returns it as a
+         * {@link PendingSideEffect} name.
          */
         public static String nameIn(byte[] data) {
             int length = ByteBuffer.wrap(data).getInt(KEY_OFFSET - Integer.BYTES);
@@ -81,8 +82,8 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Fires the earliest timer, if it is due at the entry's time. Late or duplicate entries therefore cannot reorder or
-     * repeat a timer.
+     * Fires the earliest timer, if it is due at this entry's timestamp. The entry names no timer, so a late or
+     * duplicate entry cannot fire a timer twice or out of order.
      */
     record Fire() implements OutboxAndTimerLogEntry {
         @Override
@@ -92,9 +93,9 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Removes delivered events or messages from the outboxes in {@code ids}, up to the ID given for each outbox. Before
-     * that, raises the group's {@linkplain BackupCutoffCalculator backup mark} to {@code mark}. The mark is the number of the
-     * latest backup, and keeps a backup of several groups consistent.
+     * Removes delivered events or messages from each outbox in {@code ids}, up to the ID given for that outbox. First
+     * raises the group's {@linkplain BackupCutoffCalculator backup mark}, the highest backup number that the group has
+     * seen, to {@code mark}.
      */
     record Acknowledge(long mark, Map<OutboxAddress, EffectId> ids) implements OutboxAndTimerLogEntry {
         @Override
@@ -115,7 +116,8 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Applies a {@link MessagePayload} from another group, but only if it is the next message of its sender.
+     * Applies a {@link MessagePayload} from another group, but only if it directly follows the last message received
+     * from that group.
      *
      * @param predecessor the sender's previous message; null if this message may follow any earlier one
      * @param refusal the reason why this group's leader has refused the message; empty if the message was accepted
@@ -149,9 +151,9 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Resumes event publishing, which is suspended after a restore. {@code cluster} is the ID of the restored cluster.
-     * The special ID {@link EventSourceIdentity#HELD_COPY} has the opposite meaning: it suspends the effects of a
-     * group that was restored under another name.
+     * Resumes the event publishing that was suspended by a restore. {@code cluster} is the ID of the restored cluster.
+     * If {@code cluster} is {@link EventSourceIdentity#HELD_COPY}, the entry instead suspends all effects, for a group
+     * that was restored under another name.
      */
     record Release(long cluster) implements OutboxAndTimerLogEntry {
         @Override
@@ -161,8 +163,8 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Accepts any gap in the messages to a group, so that the recipient accepts the next message regardless of which
-     * one it received last.
+     * Resumes message delivery to {@code group} even if messages are missing. That group will accept the next message
+     * regardless of which one it received last.
      */
     record AcceptGap(String group) implements OutboxAndTimerLogEntry {
         @Override
@@ -172,8 +174,9 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Records which group a recipient's name refers to, and the recipient's number of shards as in {@link Resolve}. If
-     * the name is already bound to a newer group, that binding is kept. Requires data format version (format level) 7.
+     * Records which group a recipient's name refers to, and how many shards the recipient has (0 for a single group).
+     * If the name is already recorded as referring to a newer group, that record is kept. Requires data format version
+     * (format level) 7.
      */
     record Bind(String recipient, int shards, RecipientNameBinding binding) implements OutboxAndTimerLogEntry {
         @Override
@@ -183,12 +186,12 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Returns the pending messages for a nonexistent recipient to this group as undeliverable, and removes the record
-     * of the recipient. The entry is ignored if the recipient's name is no longer bound to the group in
-     * {@code binding}. Requires data format version (format level) 7.
+     * Gives up on a recipient that does not exist. Its pending messages go back to this group as undeliverable, and its
+     * record is removed. The entry is ignored if the recipient's name no longer refers to the group in {@code binding}.
+     * Requires data format version (format level) 7.
      *
-     * @param last the ID of the last message to return. Used only if the recipient has never been seen to exist. Later
-     *     messages stay pending, because the recipient may have been created in the meantime.
+     * @param last the ID of the last message to give up on. Used only if the recipient has never been seen to exist.
+     *     Later messages stay pending, because the recipient may have been created in the meantime.
      */
     record Abandon(String recipient, RecipientNameBinding binding, EffectId last) implements OutboxAndTimerLogEntry {
         @Override
@@ -199,9 +202,8 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Switches a group to data format version (format level) 8. From then on, the leader writes digests of the
-     * commands' effects to the log. Entry types with a higher type number than this one appear only in groups at level
-     * 8 or above.
+     * Switches a group to data format version (format level) 8. From then on, the leader writes checksums of the
+     * commands' effects to the log. The entry types declared after this one also require level 8 or above.
      */
     record StartRecording() implements OutboxAndTimerLogEntry {
         @Override
@@ -211,8 +213,8 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * The leader's {@linkplain SideEffectChecksumBuffer digest} of the effects of the entries after {@code after}, up to and
-     * including {@code last}.
+     * The leader's {@linkplain SideEffectChecksumBuffer checksum} of the effects that a range of log entries produced.
+     * The range is from index {@code after} (exclusive) to {@code last} (inclusive).
      *
      * @param applicationVersion the leader's application version
      */
@@ -251,9 +253,10 @@ public sealed interface OutboxAndTimerLogEntry {
         }
 
         /**
-         * Returns whether the given timer, which is due earlier, must fire before this entry's timer. The result is
-         * false only if this entry shows that the leader does not have the earlier timer. That can happen if the leader
-         * runs different application code. The leader would never fire such a timer, so it must not block other timers.
+         * Returns whether the timer {@code earlier}, which is due before this entry's timer, must fire first. Returns
+         * false only if this entry shows that the leader does not have {@code earlier}, for example because it runs
+         * different application code. The leader would never fire that timer, so waiting for it would block other
+         * timers forever.
          */
         boolean waitsFor(PendingSideEffect earlier) {
             return earlier.id().index() > knownIndex
@@ -275,9 +278,9 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Resumes message delivery to a group that disagrees with this group about the last message delivered. Each message
-     * names its predecessor. After this entry, the next message names {@code received} instead of {@code delivered}, so
-     * that the recipient accepts it.
+     * Resumes message delivery to a recipient that disagrees with this group about the last message delivered. A
+     * recipient accepts a message only if the message names the last one received as its predecessor. This entry
+     * changes the next message's predecessor from {@code delivered} to {@code received}.
      *
      * @param received the last message that the recipient has received from this group
      */
@@ -290,11 +293,11 @@ public sealed interface OutboxAndTimerLogEntry {
     }
 
     /**
-     * Makes a group refuse new work before its deletion. Commands, timers and messages are not applied if their entry's
-     * time is before {@code untilMillis}.
+     * Makes a group refuse new work before its deletion. Commands, timers and messages are not applied if their log
+     * entry's timestamp is before {@code untilMillis}.
      *
-     * @param cluster the group's cluster ID when this entry was written. A group that is restored from a backup gets a
-     *     different ID. Its leader notices the difference, and lets the group accept work again.
+     * @param cluster the group's cluster ID when this entry was written. Restoring the group from a backup changes that
+     *     ID, which tells the restored group's leader to accept work again.
      */
     record CloseGroup(long untilMillis, long cluster) implements OutboxAndTimerLogEntry {
         public static final CloseGroup OPEN = new CloseGroup(0, 0);

@@ -145,8 +145,8 @@ final class SideEffectCollector<C> implements Effects<C> {
         long digest = 0;
         synchronized (state) {
             for (Call call : effective) {
-                // From version 8 of the data format on, events, messages and timers each have their own counter. A
-                // release can then add an event to a command without changing the IDs of the command's messages.
+                // From version 8 of the data format on, number events, messages and timers separately. If a new
+                // application version adds an event to a command, the IDs of the command's messages then stay the same.
                 int position = counters[state.isRecording() ? call.kind.counter : 0]++;
                 digest += apply(call, new EffectId(term, entry.index(), position));
             }
@@ -156,10 +156,10 @@ final class SideEffectCollector<C> implements Effects<C> {
     }
 
     /**
-     * Returns a command's effect calls in a canonical form, which is the same for all call sequences that have the same
-     * outcome. Only the last call for each timer is kept, and a cancellation is kept only if the timer exists. The
-     * calls are then sorted. The sort preserves the order of events, of messages to one group, and of timers with the
-     * same due time, because the application can observe those.
+     * Returns a command's calls to {@code Effects} in a canonical form, so that equivalent sequences of calls become
+     * equal. Only the last call for each timer is kept, and a cancellation is kept only if the timer exists. The calls
+     * are then sorted. The sort keeps every order that the application can observe: that of events, of messages to one
+     * group, and of timers with the same due time.
      */
     private List<Call> normalize(List<Call> all) {
         List<Call> effective = new ArrayList<>(all.size());

@@ -25,8 +25,8 @@ public final class SideEffectDivergenceDetector {
     /**
      * An unresolved difference between this member's effects (events, messages and timers) and their checksums
      * (digests) in the log. While the difference exists, the member carries out no effects, takes no snapshot, and does
-     * not record later digests as matched. Nothing wrong is persisted, so restarting the member with the correct
-     * application resolves the difference.
+     * not record later digests as matched. The differing effects are thus never persisted, so a restart with the
+     * correct application resolves the difference.
      *
      * @param firstIndex the log index of the first digest that differed
      * @param latest the latest digest that differed
@@ -72,8 +72,8 @@ public final class SideEffectDivergenceDetector {
     }
 
     /**
-     * Loads the stored range of log entries for which this member's effects have already been verified against the
-     * log's checksums (digests). Called when the group starts to write such digests to its log.
+     * Loads from disk the range of log entries whose effects this member has already verified. Called when the group
+     * starts to write checksums of effects to its log.
      */
     void start() {
         if (agreed == null) {
@@ -83,8 +83,8 @@ public final class SideEffectDivergenceDetector {
     }
 
     /**
-     * Clears any mismatch after a snapshot was restored, because the snapshot has replaced the effects that differed
-     * from the log.
+     * Handles a restored snapshot. The snapshot has replaced this member's pending effects, so any earlier mismatch
+     * with the log is cleared.
      */
     void onRestore() {
         start();
@@ -110,9 +110,9 @@ public final class SideEffectDivergenceDetector {
     }
 
     private void onDifference(OutboxAndTimerLogEntry.Digest digest, long index) {
-        // Refuse to start if this member matched the digest before its restart, because its application must have
-        // changed. The exception is an application that is older than the one that wrote the digest. That indicates a
-        // rollback, where the earlier match was made by the newer application.
+        // If this member matched the digest before its restart, its application has changed, so refuse to start. Allow
+        // a rollback, though: an application that is older than the one that wrote the digest may produce different
+        // effects.
         if (agreed().covers(digest) && ownVersion >= digest.applicationVersion()) {
             throw new OutboxAndTimerStateHandler.MismatchException(describe(digest)
                     + "It would repeat, lose or undo events, messages or timers. If a rule has changed, start the previous application"
@@ -135,15 +135,15 @@ public final class SideEffectDivergenceDetector {
     }
 
     /**
-     * Returns whether this member may continue with its own effects when no voter's effects match the given digest
-     * (checksum) in the log. The result depends on this member's application version, compared with the version that
-     * wrote the digest:
+     * Returns whether this member may keep its own effects although no voter's effects match the given digest
+     * (checksum) in the log. That depends on how this member's application version compares with the version that wrote
+     * the digest:
      *
      * <ul>
-     *   <li>An older version may continue.
-     *   <li>A newer version may not, because the upgrade has changed the effects and must be rolled back.
-     *   <li>The same version may continue, unless this member is the only voter and therefore wrote the digest itself.
-     *       An operator can override this by deleting the member's record of matched digests.
+     *   <li>If it is older, the result is true.
+     *   <li>If it is newer, the result is false. The upgrade has changed the effects and must be rolled back.
+     *   <li>If it is equal, the result is true unless this member is the only voter, and so wrote the digest itself. An
+     *       operator can make the result true even then, by deleting the member's record of matched digests.
      * </ul>
      */
     public boolean mayAccept(OutboxAndTimerLogEntry.Digest digest, boolean isOnlyVoter) {

@@ -226,7 +226,7 @@ public final class RestoredLogReceiver {
                 return;
             }
             // Wait for the restored replica to start. If this host no longer has a replica, the group has already moved
-            // to other hosts, and the restore has succeeded too.
+            // to other hosts, which also counts as success.
             var unused = slot.whenStarted()
                     .thenRun(() -> Optional.ofNullable(slot.status().whyStopped())
                             .ifPresentOrElse(

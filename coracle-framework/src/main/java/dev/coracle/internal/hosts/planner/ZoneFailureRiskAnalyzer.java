@@ -90,7 +90,8 @@ record ZoneFailureRiskAnalyzer(GroupCatalogueState state, HostZonesAndCapacities
     }
 
     /**
-     * Returns the zones whose loss would leave the given voters without a majority. Empty if they have already lost it.
+     * Returns the zones whose loss would leave the given voters without a majority. Returns an empty list if the voters
+     * already lack a majority.
      */
     private List<String> neededBy(List<Long> voters) {
         List<String> zones = voters.stream()

@@ -32,8 +32,9 @@ record HostedGroupVersionRequirements(
     }
 
     /**
-     * Always returns true, because a hosted group need not wait for its voters to report their versions. The reports
-     * are needed only to detect a mix of on-disk and in-memory state machines, which a hosted group never has.
+     * Always returns true, because a hosted group need not wait for its voters to report their versions. A standalone
+     * cluster needs those reports to detect a mix of on-disk and in-memory state machines, but a hosted group never has
+     * such a mix.
      */
     @Override
     public boolean isMajorityKnown() {
@@ -46,8 +47,8 @@ record HostedGroupVersionRequirements(
     }
 
     /**
-     * Runs {@code send} if all hosts support the version {@code needed}, and otherwise fails the reply. The check is
-     * skipped if even the oldest host release supports that version.
+     * Runs {@code send} if all hosts support the version {@code needed}, and otherwise fails {@code reply}. The hosts
+     * are not queried if every release of {@code RaftHost} supports that version.
      */
     @Override
     public void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send) {

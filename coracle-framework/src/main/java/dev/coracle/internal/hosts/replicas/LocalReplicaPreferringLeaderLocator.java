@@ -63,16 +63,16 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
             return null;
         } else if (task instanceof DeliverMessagesTask deliver
                 && deliver.delivery().recipientCluster() != row.clusterId()) {
-            // The recipient group has been replaced by another group with the same name. Check this on the sending
-            // side, because a receiving host of an older version (format level 7) would not notice.
+            // The recipient group has been replaced by another group with the same name. The sender must detect this,
+            // because a receiving host at format level 7 would deliver the messages to the new group.
             attempt.giveUp(ReplyCallbackFactory.refused("the recipient has been replaced"));
             return null;
         } else if (local == null || isAlwaysEncoded(task)) {
             return choose(attempt, nowNanos, row);
         } else if (task.kind() == CallKind.REQUIRE_VERSION || local.settings().service != null) {
-            // Encode the task and send it to the local replica, as a remote client would. A REQUIRE_VERSION task can
-            // run only after it has been decoded. A built-in service, such as the store, needs this path in order to
-            // check each command.
+            // Encode the task and send it to the local replica, as a remote client would. A REQUIRE_VERSION task cannot
+            // run unless the receiver has decoded it. A built-in service, such as the store, relies on the receiving
+            // side to validate each command.
             return toHost(ownHost, peers.local(), row, true);
         }
         local.route().send(attempt, attempt.tryDeadlineNanos() - nowNanos);
@@ -80,8 +80,8 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     }
 
     /**
-     * Returns whether a task must be encoded and decoded even if the leader is in this process. Such a task needs
-     * objects from the leader, and receives them only when the leader decodes it.
+     * Returns whether a task must be encoded and decoded even if the leader is in this process. Such a task can run
+     * only with objects that the leader passes to it during decoding.
      */
     private static boolean isAlwaysEncoded(LeaderTask<?> task) {
         return task instanceof QueryTask<?>
@@ -121,8 +121,8 @@ final class LocalReplicaPreferringLeaderLocator extends GroupLeaderHostLocator {
     }
 
     /**
-     * Does nothing. This locator needs no leader lookup, because it learns the leader from the local replica and from
-     * other hosts' refusals.
+     * Does nothing. This locator learns the leader from the local replica, and from the responses of hosts that refuse
+     * a request.
      */
     @Override
     protected void lookUp() {}

@@ -79,7 +79,8 @@ public final class ReplicaStatusCollector {
 
     private static ReplicaStatusSample answered(
             ReplicaLifecycleManager slot, GroupMemberAssembler<?, ?, ?> engine, RaftStatus replica) {
-        // Remove the identity and certificate warnings, which the host's own status already has.
+        // Omit the warnings about calls from other clusters and about certificates, because the host's own status
+        // includes them.
         List<String> warnings = new ArrayList<>(replica.warnings());
         warnings.removeAll(engine.context().identityWarnings());
         warnings.removeAll(engine.context().certificateWarnings());

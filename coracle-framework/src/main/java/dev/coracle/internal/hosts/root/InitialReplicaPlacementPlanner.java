@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Chooses the hosts on which to create a declared group, if the group's type sets a fixed number of replicas. The group
- * is created only if a majority of the hosts know its type and have free capacity.
+ * Chooses the hosts for a new group that the application has declared with a fixed number of replicas. The group is
+ * created only if a majority of the hosts know its type and have free capacity.
  *
  * @param replicas the number of replicas of each group type, by type name
  */
@@ -30,9 +30,8 @@ record InitialReplicaPlacementPlanner(HostPlacementInfoCollector survey, Map<Str
             GroupCatalogueState state, GroupCatalogueCommand.Declare missing, HostZonesAndCapacities answers) {
         List<Long> silent = answers.silent();
         if (!silent.isEmpty() && !state.hasAssignments()) {
-            // Wait until all hosts respond. Creating the cluster's first group with a fixed number of replicas raises
-            // the cluster's required format level. That is allowed only if every host is known to support the new
-            // level.
+            // This would be the cluster's first group with a fixed number of replicas, which needs a higher format
+            // level. Wait until every host has responded and is known to support that level.
             return new Draft(
                     null,
                     Map.of(),

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rules for membership changes of the root group, whose members are the hosts. A host may be removed only after
- * every other group has removed its replica from that host. This way, each group checks for itself that it keeps a
- * majority. The root group's own check says nothing about the other groups.
+ * every other group has removed its replica from that host. Each group thereby checks that it keeps its own majority,
+ * which a check of the root group's majority would not guarantee.
  */
 public final class RootGroupMembershipPolicy extends ReservedIdMembershipPolicy {
     /**

@@ -92,8 +92,8 @@ public final class Applier extends ApplicationAgent {
     }
 
     /**
-     * Tells this applier that it will run on a real thread rather than in the simulator. This enables batching of
-     * replies with {@link Burst}, which needs a real timer.
+     * Tells this applier that it will run on a real thread rather than in the simulator. The applier then batches its
+     * replies with {@link Burst}, whose timer does not work in simulated time.
      */
     public void onRealThread() {
         hasRealThread = true;
@@ -116,8 +116,8 @@ public final class Applier extends ApplicationAgent {
             activity.leave();
             Check.that(finished.offer(next), "more work came back than was handed out");
             if (next instanceof ApplyWork.Pin pin && pin.pinned != null && lifecycle.hasStopped()) {
-                // The state machine has just captured a view for a snapshot, but the node has stopped. Its event loop
-                // may never collect that view, so close the view here to avoid a leak.
+                // The node has stopped, so its event loop may never take the view that was just captured for a
+                // snapshot. Close the view here to avoid a leak.
                 pin.pinned.drop();
             }
             count++;

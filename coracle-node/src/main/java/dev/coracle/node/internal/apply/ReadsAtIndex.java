@@ -18,8 +18,8 @@ public final class ReadsAtIndex {
             new PriorityQueue<>(Comparator.comparingLong((Request.ReadAt read) -> read.index));
 
     /**
-     * When this many reads are waiting, the expired ones are removed. Otherwise reads that wait for an index that the
-     * log never reaches would pile up.
+     * The number of waiting reads that triggers the removal of expired ones. Without this cleanup, reads for an index
+     * that the log never reaches would pile up.
      */
     private int sweepSize = FIRST_SWEEP;
 
@@ -37,8 +37,8 @@ public final class ReadsAtIndex {
     }
 
     /**
-     * Moves reads to the state machine's queue once the entries that they must see are in that queue. Each read then
-     * runs after its entry is applied.
+     * Moves each read to the state machine's queue once the entry at the read's index is in that queue. The read then
+     * runs after that entry is applied.
      */
     public void queueReached() {
         Request.ReadAt first = waiting.peek();

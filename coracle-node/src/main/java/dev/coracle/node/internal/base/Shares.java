@@ -32,9 +32,9 @@ public final class Shares {
             woken.set(true);
             wakeLoop.run();
         };
-        // The uncommitted, requests and applying budgets must have room for many entries of the maximum size. This is
-        // because one group can keep memory from these budgets indefinitely, if its state machine hangs or it has lost
-        // its quorum. Memory from the other budgets is always released eventually.
+        // Pass the maximum entry size to these three budgets, so that they have room for many such entries. A group can
+        // hold their memory indefinitely if its state machine hangs or it has lost its quorum. Memory from the other
+        // budgets is always released eventually.
         uncommitted = budgets.uncommitted().open(settings.largestEntryBytes());
         requests = budgets.requests().open(settings.largestEntryBytes());
         applying = budgets.applying().open(settings.largestEntryBytes(), wake);
@@ -55,7 +55,8 @@ public final class Shares {
     }
 
     /**
-     * Returns memory to the shared budgets that was set aside for this node while it waited, but that it did not use.
+     * Releases any memory that the shared budgets reserved for this node while it was waiting, and that the node has
+     * not used.
      */
     public void releaseReserved() {
         proposed.releaseReserved();

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class Health {
     /**
      * The number of election timeouts without progress after which the state machine counts as hung. A leader then
-     * tries to transfer its leadership. A follower refuses to become leader after only half this time.
+     * tries to transfer its leadership. A follower already refuses leadership once half this time has passed.
      */
     static final int HANG_TIMEOUTS = 3;
 
@@ -48,7 +48,7 @@ public final class Health {
 
     private long seenSteps;
 
-    /** For how many ticks the state machine has been stalled: it has unfinished work, but no new call has begun. */
+    /** The number of ticks for which the state machine has had pending work without starting a new call. */
     private long stalledTicks;
 
     private long recoveryTicksLeft;

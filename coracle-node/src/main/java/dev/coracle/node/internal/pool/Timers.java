@@ -5,11 +5,12 @@ import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A priority queue of agents, ordered by the time at which each must run. Unlike a {@code PriorityQueue}, it removes
- * any element in logarithmic time. Only {@link #reserve} allocates. Not thread-safe.
+ * A priority queue of a pool's workers (agents), ordered by the time at which each must run next. Unlike a
+ * {@code PriorityQueue}, it removes any element in logarithmic time. Only {@link #reserve} allocates memory. Not
+ * thread-safe.
  */
 final class Timers {
-    /** The {@code timerIndex} of an agent that has no timer. */
+    /** The {@code timerIndex} of a worker that is not in this queue. */
     static final int NONE = -1;
 
     /** A binary heap ordered by {@code dueNanos}. Each element's {@code timerIndex} is its position. */
@@ -24,7 +25,7 @@ final class Timers {
         return heap.isEmpty() ? null : heap.get(0);
     }
 
-    /** Gives the agent a timer, or changes the one that it has. */
+    /** Schedules a worker to run at {@code dueNanos}, replacing any earlier schedule. */
     void set(Handle handle, long dueNanos) {
         if (handle.timerIndex == NONE) {
             handle.dueNanos = dueNanos;

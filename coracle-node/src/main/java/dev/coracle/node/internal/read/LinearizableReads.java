@@ -184,8 +184,8 @@ public final class LinearizableReads {
         PendingReads.Batch answered = pending.answered(state.context());
         if (answered != null) {
             if (answered.leaderTerm() != 0 && answered.leaderTerm() == leadingTermNow()) {
-                // Renew the lease only if this node sent the request as leader, and is still leader in the same term.
-                // It has then been leader the whole time, so the quorum has confirmed its own leadership.
+                // Renew the lease only if this node has been the leader ever since it sent the ReadIndex request.
+                // Otherwise the response may confirm the leadership of another node.
                 lease.confirmed(answered.leaderTerm(), answered.askedNanos());
             }
             if (!answered.reads().isEmpty()) {

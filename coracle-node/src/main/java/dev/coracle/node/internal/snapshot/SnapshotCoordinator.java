@@ -83,8 +83,8 @@ public final class SnapshotCoordinator {
 
     /** Handles one result of the snapshot writer, if there is one, and returns the number of results handled. */
     public int takeResult() {
-        // The metadata of a finished snapshot must be written to the log, so wait while the queue of disk writes is
-        // full.
+        // Take no result while the queue of disk writes is full, because a finished snapshot's metadata must be added
+        // to that queue.
         if (outstanding == 0 || !writes.hasRoom()) {
             return 0;
         }
@@ -122,7 +122,7 @@ public final class SnapshotCoordinator {
         if (written.failure() != null) {
             endSnapshot("it could not be written: " + written.failure(), snapshot);
         } else if (snapshot.index() == schedule.newest().index()) {
-            // This snapshot rewrites an existing one with the same index, so its metadata is already in the log.
+            // This snapshot replaces one with the same index, so the log already has its metadata.
             endSnapshot(null, snapshot);
         } else {
             schedule.advanceTo(snapshot, written.bytes());
@@ -188,8 +188,8 @@ public final class SnapshotCoordinator {
      * free some.
      */
     public void replaceIfStoreNeedsRoom() {
-        // Do nothing if no entry has been applied yet, because there is no state to take a snapshot of. That happens on
-        // a new member that has received a snapshot but not installed it.
+        // Without an applied entry, there is no state to take a snapshot of. That is the case on a new member that has
+        // stored the leader's snapshot but not installed it yet.
         if (snapshotStore.takeDemandForRoom(group) && applier.lastIndex() > 0) {
             schedule.forceReplacement();
         }
@@ -232,8 +232,8 @@ public final class SnapshotCoordinator {
             if (fault == null) {
                 handToSnapshotWriter(new SnapshotWork.Verify(newest));
             } else {
-                // The state machine reports a fault that prevents sending any snapshot, even a new one. Checking that
-                // the newest snapshot is readable would be pointless, so fail the waiting snapshot requests instead.
+                // A fault of the state machine prevents sending any snapshot. Skip the check of the newest snapshot,
+                // and fail the waiting snapshot requests.
                 endSnapshot(fault, newest);
             }
         } else if (due) {

@@ -46,9 +46,8 @@ public final class SnapshotSchedule {
     private final boolean checkpoints;
 
     /**
-     * Whether a snapshot is due as soon as {@code snapshotEntries} entries have been applied, regardless of
-     * {@code snapshotGrowthPercent}. This is true if the application set {@code snapshotEntries} but not the
-     * percentage. {@code exactBytes} is the corresponding flag for {@code snapshotBytes}.
+     * Whether {@code snapshotEntries} triggers a snapshot regardless of {@code snapshotGrowthPercent}. This is true if
+     * the application set only the former. {@code exactBytes} is the corresponding flag for {@code snapshotBytes}.
      */
     private final boolean exactEntries;
 
@@ -87,14 +86,14 @@ public final class SnapshotSchedule {
     private SnapshotMetadata newest;
 
     /**
-     * Whether the newest snapshot is unreadable or wastes disk space. It is then replaced even if no entry was applied
-     * since.
+     * Whether the newest snapshot must be replaced even without new entries, because it is unreadable or wastes disk
+     * space.
      */
     private boolean obsolete;
 
     /**
-     * Whether a transfer of the newest snapshot has failed, possibly because the snapshot is damaged. If so, the node
-     * checks at {@code verifyAtNanos} that it is readable. Starting that check or a new snapshot clears this flag.
+     * Whether sending the newest snapshot to a follower has failed. The snapshot may be damaged, so the node will read
+     * it at {@code verifyAtNanos} to check. Cleared when that check or a new snapshot starts.
      */
     private boolean transferFailed;
 
@@ -144,8 +143,8 @@ public final class SnapshotSchedule {
         boolean intervalElapsed = everyNanos > 0 && entriesSince > 0 && nowNanos - sinceNanos >= everyNanos;
         boolean pauseOver = nowNanos - sinceNanos >= HOSTED_PAUSE_NANOS;
         long entries = pauseOver ? entriesAfterPause : everyEntries;
-        // Low disk space lowers the size of new entries that triggers a snapshot. Do not lower it below the size of the
-        // last snapshot, because replacing fewer bytes of entries with a snapshot would save no space.
+        // When disk space is low, take a snapshot after fewer bytes of new entries. But wait until the entries are at
+        // least as large as the last snapshot, because an earlier snapshot would save no space.
         long bytes = pauseOver ? Math.min(everyBytes, Math.max(allowance.afterSnapshot(), writtenBytes)) : everyBytes;
         boolean limitReached = (entriesSince >= entries && (exactEntries || hasGrown()))
                 || (bytesSince >= bytes && (exactBytes || hasGrown()));
@@ -214,8 +213,8 @@ public final class SnapshotSchedule {
     }
 
     /**
-     * Schedules a new snapshot, because the newest one predates a member that needs it. A member ignores a snapshot
-     * whose configuration does not include it. Does nothing while a snapshot is in progress.
+     * Schedules a new snapshot because the newest one's configuration lacks a member that needs a snapshot. That member
+     * would ignore the newest one. Does nothing while a snapshot is in progress.
      */
     void demand() {
         demanded = !underWay;

@@ -155,8 +155,8 @@ public final class LentEntries {
     }
 
     /**
-     * Releases the budget of entries that a follower has not acknowledged for an election timeout, and passes that
-     * follower's ID to {@code silent}.
+     * Releases the memory charged for sent entries that are still unacknowledged after an election timeout. Passes the
+     * ID of each affected follower to {@code silent}.
      */
     public void tick(LongConsumer silent) {
         tick++;
@@ -168,8 +168,8 @@ public final class LentEntries {
     }
 
     /**
-     * Releases the budget of applied entries, and makes the Raft core retry the refused requests if budget may now be
-     * available.
+     * Releases the memory charged for entries that have been applied. If memory may now be available, makes the Raft
+     * core retry its deferred reads.
      */
     public void retry(long applied, RawNode core) {
         while (!applying.isEmpty() && applying.getFirst().lastIndex() <= applied) {

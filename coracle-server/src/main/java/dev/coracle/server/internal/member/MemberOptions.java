@@ -25,9 +25,9 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
 /**
- * The options that the {@code memstore} and {@code store} commands have in common. Some options have a second name,
- * which matches the corresponding {@code RaftBuilder} method. Error messages are written with the first name, and are
- * rewritten to use the second name if the user typed that one.
+ * The options that the {@code memstore} and {@code store} commands have in common. Some options have an alias that
+ * matches the corresponding {@code RaftBuilder} method. Error messages show the alias if the user typed it, and
+ * otherwise the main name.
  */
 public abstract class MemberOptions {
 

@@ -8,15 +8,15 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that replaces or deletes the value of a key, if a condition holds.
+ * A command that sets or deletes the value of a key, optionally only if a condition holds.
  *
  * @param key an unsigned 64-bit integer
  * @param value the new value, or null to delete the key
- * @param condition null for no condition; otherwise {@link #ABSENT}, {@link #PRESENT}, or the {@link #tag} of the
- *     expected value
+ * @param condition null for no condition; otherwise {@link #ABSENT}, {@link #PRESENT}, or the hash ({@link #tag}) of
+ *     the expected value
  */
 record Change(long key, @Nullable String value, @Nullable String condition) implements MapCommand {
-    /** The condition that the key has no value. */
+    /** The {@code condition} that requires the key to have no value. */
     static final String ABSENT = "";
 
     /** The condition that the key has a value. */

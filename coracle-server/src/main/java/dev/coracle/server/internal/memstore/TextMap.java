@@ -175,7 +175,10 @@ final class TextMap {
         return balanced(next, node.left, remove(node.right, next.key));
     }
 
-    /** Returns a balanced tree of the entry in {@code top} and two subtrees whose heights differ by at most two. */
+    /**
+     * Joins two subtrees and the entry in {@code top} into a balanced tree. The subtrees' heights may differ by at most
+     * two.
+     */
     private static Node balanced(Node top, @Nullable Node left, @Nullable Node right) {
         int lean = Node.heightOf(left) - Node.heightOf(right);
         if (lean > 1) {

@@ -57,7 +57,7 @@ final class TomlTable {
         return read(file, keys, unknown -> Spelling.advice(unknown, keys));
     }
 
-    /** Reads a file's top-level table. {@code advice} returns the hint for an unknown key. */
+    /** Reads a file's top-level table. {@code advice} maps an unknown key to a hint for the error message. */
     static TomlTable read(Path file, List<String> keys, UnaryOperator<String> advice) throws ConfigException {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
@@ -78,11 +78,11 @@ final class TomlTable {
     }
 
     /**
-     * Decodes a configuration file as UTF-8, or as UTF-16 if it starts with that byte-order mark. Any line endings are
-     * accepted.
+     * Decodes a configuration file as UTF-8, or as UTF-16 if it starts with a UTF-16 byte-order mark. Any line endings
+     * are accepted.
      *
-     * <p>No-break spaces, which often come from pasting a web page, are replaced with tabs, and undecodable bytes are
-     * replaced with U+FFFD. {@link #legible} later rejects a value that contains either replacement.
+     * <p>No-break spaces, which often come from pasting a web page, are replaced with tabs. Undecodable bytes are
+     * replaced with U+FFFD. {@link #legible} later rejects a value that contains a tab or U+FFFD.
      */
     private static String decoded(byte[] bytes) {
         boolean wide = bytes.length >= 2
@@ -95,7 +95,7 @@ final class TomlTable {
         return text.startsWith("\ufeff") ? text.substring(1) : text;
     }
 
-    /** The table at {@code key}, or null. */
+    /** Returns the table at {@code key}, or null if there is none. The table may contain only {@code keys}. */
     @Nullable
     TomlTable table(String key, List<String> keys) throws ConfigException {
         return table(key, keys, unknown -> Spelling.advice(unknown, keys));
@@ -108,7 +108,7 @@ final class TomlTable {
         return value == null ? null : new TomlTable(file, source, path(key), value, keys, advice);
     }
 
-    /** The tables of the array at {@code key}; none if there is no such key. */
+    /** Returns the array of tables at {@code key}, or an empty list if the key is absent. */
     List<TomlTable> tables(String key, List<String> keys) throws ConfigException {
         List<TomlTable> tables = new ArrayList<>();
         JsonNode array = node.get(key);
@@ -157,8 +157,8 @@ final class TomlTable {
     }
 
     /**
-     * Checks whether {@code key} is present with a value that is not listed in {@code neutral}. The listed values are
-     * written as JSON.
+     * Returns whether {@code key} is present and its value, formatted as JSON, is not one of the strings in
+     * {@code neutral}.
      */
     boolean hasOtherThan(String key, String... neutral) {
         return has(key) && !List.of(neutral).contains(node.get(key).toString());

@@ -113,8 +113,8 @@ final class MemberRoutes {
             throw new HttpResponseException(409, "this member is no voter, only voters can lead");
         }
         raft().campaign();
-        // The member handles requests in order, so it has already processed the campaign request. If it is still a
-        // follower, it did not start an election.
+        // The member handles requests in order, so this status reflects the campaign() call above. A member that is
+        // still a follower did not start an election.
         RaftStatus status = raft().status();
         if (status.role() == RoleName.FOLLOWER) {
             String id = Long.toUnsignedString(raft().id());

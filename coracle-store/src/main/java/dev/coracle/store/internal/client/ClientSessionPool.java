@@ -20,8 +20,8 @@ final class ClientSessionPool {
     private static final int MAX_SESSIONS = 64;
 
     /**
-     * A pooled session. It accepts {@link #WINDOW} commands, and accepts more only after all of them have completed.
-     * Guarded by the pool.
+     * A pooled session. After {@link #WINDOW} commands, it accepts no more until all of them have completed. Guarded by
+     * the pool's monitor.
      */
     private static final class Slot {
         final CompletableFuture<ClientSession<Request, StoreResponse>> session;
@@ -58,8 +58,8 @@ final class ClientSessionPool {
                     "all " + MAX_SESSIONS + " sessions have writes pending; wait for some to end"));
         }
         try {
-            // Drop the session after an error, because a command that never completes would keep the session from
-            // accepting further commands.
+            // After an unexpected error, the command may never complete, which would eventually block the session.
+            // Remove the session from the pool.
             Consumer<Throwable> onError = thrown -> {
                 drop(slot);
                 reply.completeExceptionally(thrown);

@@ -105,8 +105,8 @@ public final class StoreRequestSender {
     }
 
     /**
-     * Schedules a retry after a short backoff if the failure is temporary, and returns whether it did. If the retry
-     * task throws, it is run again.
+     * Schedules {@code again} after a short backoff if the failure is temporary. Returns true if it was scheduled. If
+     * {@code again} throws, it is run again.
      */
     public boolean maybeRetry(Throwable failure, Runnable again) {
         boolean worthIt = !hasStopped() && StoreExceptionFactory.isTemporary(failure);
@@ -178,8 +178,8 @@ public final class StoreRequestSender {
         Supplier<Duration> timeLeft = () -> Duration.ofNanos(Math.max(1, deadlineNanos - scheduler.nanoTime()));
         scheduler.whenAnswered(
                 sender.send(timeLeft),
-                // Wait longer than the request's remaining time, because a client session may have to be opened before
-                // the request is sent.
+                // Allow extra time for the response, because a client session may have to be opened before the request
+                // is sent.
                 timeLeft.get().plus(timeout),
                 (reply, failure) -> {
                     if (failure != null) {
@@ -216,8 +216,8 @@ public final class StoreRequestSender {
     }
 
     /**
-     * Fails a request because the store has not started. If the local member is still waiting for the other initial
-     * members, its status request fails with a message that names them, and this method reuses that message.
+     * Fails a request because the store has not started. If the local member is still waiting for other initial
+     * members, the error message names them. That message comes from a failed status request.
      */
     private void failAsNotStarted(CompletableFuture<StoreResponse> outcome) {
         CompletableFuture<?> status = cluster.member()

@@ -189,7 +189,7 @@ public final class LeaseKeeper {
                 return scheduler.nanoTime() - renewal.sentNanos > ttl.toNanos();
             }
             if (renewal.reply.isCompletedExceptionally()) {
-                // Retry promptly: an overloaded leader refuses immediately, but has capacity again after its next
+                // Retry promptly. The leader may have been overloaded, and will have capacity again after its next
                 // commit.
                 nextNanos = scheduler.nanoTime();
                 return true;
@@ -199,8 +199,8 @@ public final class LeaseKeeper {
                 lease.confirm(renewal.sentNanos);
                 nextNanos = renewal.sentNanos + ttl.toNanos() / 4;
             } else {
-                // Abandon the lease: either it has ended, or the cluster was restored from a backup. A restored cluster
-                // may still have the lease, but this process's lock keys may be missing or outdated there.
+                // The lease has ended, or the cluster was restored from a backup. Abandon the lease in both cases. Even
+                // if the backup contained the lease, it may lack this process's current lock keys.
                 lease.abandon(ProcessLease.ENDED);
             }
             return true;

@@ -8,20 +8,20 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Defines which keys represent a lock or a semaphore in the store, and when a waiter acquires it. A waiter joins the
- * queue by writing its key into the range {@link #waiters}. If the lock is not free, the waiter waits until the range
- * {@link #rivals} contains no key that is older than its own. The waiter then becomes a holder.
+ * Defines which keys represent a lock or a semaphore in the store, and when a waiter acquires the lock. A waiter joins
+ * the queue by writing a key into the range {@link #waiters}. It becomes a holder once the range {@link #rivals} has no
+ * key that was created before its own.
  */
 interface LockGrantPolicy {
-    /** Returns the key range of the holders. */
+    /** Returns the range of store keys that represent the lock's holders. */
     Span holders();
 
     /** Returns the key range of the waiters. */
     Span waiters();
 
     /**
-     * Returns the key range of the holders and waiters that conflict with a waiter. The waiter must wait until all
-     * older keys in this range are gone.
+     * Returns the range of store keys that can block a waiter. A waiter is blocked by every key in this range that was
+     * created before its own.
      */
     Span rivals();
 
@@ -29,8 +29,8 @@ interface LockGrantPolicy {
     boolean admitsGroups();
 
     /**
-     * Checks whether the lock may be free. A call with a zero timeout uses this check to avoid writing its key to the
-     * queue in vain.
+     * Returns false if the lock is certainly taken. An acquisition with a zero timeout checks this first, so that it
+     * does not join the lock's queue in vain.
      */
     CompletableFuture<Boolean> mayBeFree();
 
@@ -50,9 +50,9 @@ interface LockGrantPolicy {
     boolean isFree(Result.Txn entered);
 
     /**
-     * Makes a waiter a holder, and returns its fencing token, or empty if the waiter has lost its place in the queue.
-     * This method is called when the lock is free, when the waiter is first in the queue, or when another waiter has
-     * granted it a semaphore permit. It may be retried after a failure.
+     * Turns a waiter into a holder. Returns the fencing token, or empty if the waiter has lost its place in the queue.
+     * Called when the lock is free, when the waiter is first in the queue, or when another waiter has granted this one
+     * a semaphore permit. The call may be retried after a failure.
      */
     CompletableFuture<OptionalLong> admit(LockQueueEntry claim, long createRevision, boolean free);
 }

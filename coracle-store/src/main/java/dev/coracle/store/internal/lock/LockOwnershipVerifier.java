@@ -47,7 +47,10 @@ final class LockOwnershipVerifier {
     private final long intervalNanos;
     private final Duration timeout;
 
-    /** The last time at which a read succeeded, or at which the lease had no lock holders or waiters. */
+    /**
+     * The last time at which a read of the lock keys succeeded, or was unnecessary because the lease had no holders or
+     * waiters.
+     */
     private volatile long informedNanos;
 
     // Used only on the timer thread.
@@ -96,8 +99,8 @@ final class LockOwnershipVerifier {
     }
 
     private void check(List<ProcessLease.Held> holds, int from, CompletableFuture<Boolean> lane) {
-        // Stop if all held locks have been checked. But if the process holds no lock and is waiting for one, still send
-        // one read. That read confirms that the process can get current data from the store.
+        // Stop once all held locks have been checked. A process that is only waiting for a lock still sends one read,
+        // to confirm that it can get current data from the store.
         if (from >= holds.size() && (from > 0 || !lease.hasClaims())) {
             lane.complete(true);
             return;
@@ -122,9 +125,8 @@ final class LockOwnershipVerifier {
 
     private void onRead(List<ProcessLease.Held> batch, List<Result> results) {
         boolean named = ((Result.Get) results.get(batch.size())).count() > 0;
-        // Report that the key with this process's name is missing only if the process holds a lock. That key is written
-        // together with the process's first lock key. A process that is only waiting may not have written either key
-        // yet.
+        // The store has no key with this process's name. That is an anomaly only if the process holds a lock, because
+        // the name is written together with the first lock key. A waiting process may not have written either yet.
         if (!named && !batch.isEmpty()) {
             lease.presence.onMissing();
         }
@@ -136,8 +138,8 @@ final class LockOwnershipVerifier {
                     .isPresent();
             if (!exists) {
                 held.claim().lost.complete(named ? GONE : "its key was deleted, or its lease has ended");
-                // The original lock key is gone, but somebody may have recreated a key with the same name. Delete any
-                // such key, because it would block the lock.
+                // The original lock key is gone, but somebody may have recreated a key with the same name. Delete it,
+                // because it would keep others from acquiring the lock.
                 var unused = held.claim().withdraw();
             }
         }

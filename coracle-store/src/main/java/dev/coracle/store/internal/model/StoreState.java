@@ -153,7 +153,8 @@ public record StoreState(
     }
 
     /**
-     * Returns how a transaction would change the heap usage if it ran now. This dry run takes as long as applying it.
+     * Returns how a transaction would change the heap usage if it ran now. This method runs the transaction and
+     * discards the changes, so it is as slow as a real write.
      *
      * @throws StoreException if the transaction would be refused for a reason other than the size limit
      */

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreRequestSchema {
     /**
-     * The maximum nesting depth of messages, at two per nested transaction. {@link StoreRequestValidator} refuses deeper requests.
+     * The maximum nesting depth of protobuf messages. Each nested transaction adds two levels.
+     * {@link StoreRequestValidator} refuses deeper requests.
      */
     private static final int MAX_DEPTH = 2 * (StoreRequestValidator.MAX_OPERATIONS + 1);
 
@@ -96,8 +97,8 @@ final class StoreRequestSchema {
     }
 
     /**
-     * An entry in a message's table of fields by field number. If several format versions declare the same number, the
-     * entry holds the first declaration.
+     * An entry in a message type's lookup table, which is indexed by field number. If several format versions declare
+     * the same number, the entry holds the first declaration.
      *
      * @param position the declaration's index in the message's list of fields
      */

@@ -47,9 +47,9 @@ final class RegisterModel implements Model<String, Object, String> {
     }
 
     /**
-     * Returns a predicate with which the linearizability checker discards impossible values of an append-only list
-     * early. A list only grows, so a possible value is a prefix or an extension of the longest list in {@code outputs}.
-     * If no output is a list, every value passes.
+     * Returns a predicate that lets the linearizability checker skip impossible states of an append-only list. The list
+     * only grows, so each state must be a prefix or an extension of the longest list in {@code outputs}. If no output
+     * is a list, the predicate accepts every state.
      */
     @Override
     public Predicate<String> viable(List<String> outputs) {
@@ -68,8 +68,8 @@ final class RegisterModel implements Model<String, Object, String> {
     public Set<String> onlyIn(Object input, String output) {
         String[] words = words(input);
         return switch (words[0]) {
-            // A "get" can have run only while the register held the value that the "get" returned. A null output
-            // indicates a bug. It becomes the string "null", which matches no value.
+            // A "get" must have run while the register held the returned value. A buggy member may return null, which
+            // becomes the string "null" and so matches no state.
             case "get" -> Set.of(String.valueOf(output));
             case "cas" -> "no".equals(output) ? Set.of() : Set.of(words[2]);
             default -> Set.of();

@@ -33,8 +33,8 @@ public final class ThreadGuard {
     }
 
     /**
-     * Like {@link #enter}, but if another thread is using the simulation, makes that thread fail and waits for it to
-     * leave.
+     * Marks the simulation as in use, like {@link #enter}. If another thread is using the simulation, makes that thread
+     * fail and waits for it to leave, instead of throwing.
      */
     public boolean takeOver() {
         if (isInside()) {

@@ -167,8 +167,8 @@ public final class HostCluster extends Deployment<byte[], byte[]> {
 
     private void start(int number, UnaryOperator<RaftHostBuilder> mode) {
         Host machine = processes.host(number);
-        // Set the host's wall clock to the true time. The hosts' clocks must agree, because a group may get timestamps
-        // even from hosts that have no replica of that group.
+        // Set the host's wall clock to the true time. All hosts' clocks must agree, because any host may supply
+        // timestamps to a group, even one that it does not run.
         machine.synchronizeCalendar();
         RaftHostProcess process = new RaftHostProcess(boot(number), startedIds);
         running.put(number, process);

@@ -211,9 +211,8 @@ public final class CheckpointFaults {
     }
 
     /**
-     * Schedules {@code action} to run while the member on {@code host} writes or reads a checkpoint. Disk operations
-     * are counted from the next access to a checkpoint file. The action runs after {@code operation} of them have
-     * passed.
+     * Schedules {@code action} to run while the member on {@code host} writes or reads a checkpoint. The action runs
+     * before disk operation number {@code operation}, where the next access to a checkpoint file is number 0.
      */
     private void atOperation(int host, int operation, Runnable action) {
         Path checkpoints = MemberFiles.checkpoints(cluster.directory(host));

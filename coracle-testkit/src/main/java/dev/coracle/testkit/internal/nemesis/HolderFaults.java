@@ -22,8 +22,8 @@ import java.util.stream.Stream;
  */
 public final class HolderFaults {
     /**
-     * The slowest clock that a lock holder is given: 17% slow, which is just within what the store's leases tolerate.
-     * Leases allow a member's clock to be a third faster than the holder's, and a member's clock may be 10% fast.
+     * The largest clock drift given to a lock holder: 17% slow. Leases tolerate a member's clock that runs a third
+     * faster than the holder's. A simulated member's clock may run 10% fast, and 1.1 / 0.83 is just below 4/3.
      */
     private static final int SLOWEST_PARTS_PER_MILLION = -170_000;
 
@@ -81,8 +81,8 @@ public final class HolderFaults {
             stallFollower(random);
             return;
         }
-        // A CLOSE fault may hit a member or a remote client. All other faults hit only remote clients here, because the
-        // class Nemesis already injects those faults into members.
+        // Inject CLOSE into a member or a remote client. Inject the other faults only into remote clients, because the
+        // class Nemesis already injects them into members.
         List<StoreProcess> victims = fault == Fault.CLOSE ? storeProcesses.running() : storeProcesses.connected();
         if (victims.isEmpty()) {
             return;
@@ -107,8 +107,8 @@ public final class HolderFaults {
     }
 
     /**
-     * Makes a follower's disk hang for longer than the TTL of a store lease. The hang often lasts so long that the
-     * follower's process stops waiting for its own member, and asks the leader instead.
+     * Makes a follower's disk hang for longer than the TTL of a store lease. The hang is often long enough that the
+     * store client in the follower's process gives up on its local member and asks the leader.
      */
     private void stallFollower(SplittableRandom random) {
         int host = random.nextInt(processes.hosts());

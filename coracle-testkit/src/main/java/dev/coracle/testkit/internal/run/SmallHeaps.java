@@ -160,16 +160,16 @@ final class SmallHeaps {
     }
 
     /**
-     * Lowers {@code limitBytes}, the checked limit on the size of the stored data, to the limit that the leader
-     * currently uses. Called periodically. Commands that were accepted under a higher limit may still be pending. To
-     * wait for them, this method first sends an empty write, and lowers the limit only when that write succeeds. The
-     * limit is never lowered below the size of the data already stored.
+     * Periodically lowers {@code limitBytes}, against which this class checks the size of the stored data, to the
+     * current leader's size limit. Commands that were accepted under a higher limit may still be pending. This method
+     * therefore first sends an empty write, and waits for it to succeed. The limit never drops below the size of the
+     * data already stored.
      */
     private void lowerLimit() {
         int leader = cluster.leader();
         noteLimits();
-        // After an election, wait until all commands proposed before the election have finished or timed out. Wait one
-        // step longer than the request timeout, because a member's clock may run slow.
+        // After an election, wait until all commands proposed before it have finished or timed out. Add a margin to the
+        // request timeout, because a member's clock may run slow.
         Duration earliest = lastElection.plus(Timing.REQUEST_TIMEOUT).plus(RunSteps.STEP);
         if (leader >= 0
                 && cluster.member(leader) != null
@@ -202,14 +202,14 @@ final class SmallHeaps {
             // had larger heaps, so that data may exceed the current size limit without being a violation.
             limitBytes = Math.max(limitBytes, usedBytes);
         }
-        // Compute how far the data may legitimately exceed the size limit, which is 7/32 of the heap. The leader admits
-        // pending writes up to a budget of 2/32 of the heap, which is 2/7 of the limit. Each write counts three times
-        // its size against that budget, so divide by 3. The budget is added twice: once for ordinary writes, and once
-        // for writes that acquire locks. Locks may also use an extra 1/128 of the heap, which is 1/28 of the limit.
-        // Finally, allow for one more write.
+        // Compute by how many bytes the data may legitimately exceed the size limit. The limit is 7/32 of the heap.
+        // Pending writes have a budget of 2/32 of the heap, or 2/7 of the limit. Divide that by 3, because each write
+        // is charged three times its size. There are two such budgets: one for ordinary writes, and one for writes that
+        // acquire locks. Locks may also use an extra 1/128 of the heap, or 1/28 of the limit. Finally, allow for one
+        // more write.
         long slack = 2 * (limitBytes / 7 * 2 / 3) + limitBytes / 28 + LARGEST_WRITE_BYTES;
-        // Check the size only while the leader accepts new writes. Before that, a recovered cluster may be replaying
-        // commands that the old cluster accepted under a different limit.
+        // Check the size only once the leader accepts new writes. Until then, a cluster that was recovered from a
+        // stopped member may be replaying commands that were accepted under a different limit.
         boolean takesWrites =
                 cluster.leader() >= 0 && stores.machine(cluster.leader()).isReady();
         if (takesWrites && usedBytes > before && usedBytes > limitBytes + slack) {
@@ -222,9 +222,12 @@ final class SmallHeaps {
 
     // ---- checks after the faults
 
-    /** Fills the store of a healthy cluster until it refuses growth, then empties it and requires that it grows again. */
+    /**
+     * Writes to the store of a healthy cluster until it is full. Then empties the store, and checks that it accepts new
+     * data again.
+     */
     void fillAndEmpty(Operator operator) {
-        // The smallest heap is looked up each time, because a member may still be joining.
+        // Call expectedLimit() anew for each check, because a joining member may change the smallest heap size.
         RunSteps.require(
                 Invariant.STATE_FITS_HEAPS,
                 processes.runUntil(
@@ -266,7 +269,8 @@ final class SmallHeaps {
                 .mapToLong(host -> heaps.getOrDefault(host, Heap.UNKNOWN).maxBytes())
                 .min()
                 .orElse(0);
-        // With heaps this small, the store may use a quarter of the heap, minus 1/32 for the history of changes.
+        // With such small heaps, the store may use a quarter of the heap. Its history of changes takes 1/32 of the heap
+        // out of that.
         return smallest / 4 - smallest / 32;
     }
 

@@ -35,8 +35,8 @@ final class Endpoint {
     private static final long STREAM_NANOS = 2_000_000_000;
 
     /**
-     * The delay before a refused handshake is retried, as on a real link. A peer refuses a member that has moved until
-     * the peer notices that the old address is dead.
+     * The delay before a refused handshake is retried, as on a real link. Retries are needed because a peer refuses a
+     * member at a new address until it notices that the old address is dead.
      */
     private static final long RETRY_NANOS = 2 * Timing.ELECTION_NANOS;
 
@@ -355,9 +355,9 @@ final class Endpoint {
                 binding.incarnation(),
                 to,
                 advertised,
-                // The receiver uses the IDs of the sender's recent starts to detect that the sender runs from a copied
-                // data directory. Omit the IDs if the sender's process has ended. On a real network, a frame that is
-                // still in flight would arrive without a new handshake, so the receiver would not check them.
+                // "starts" identifies the sender's recent process starts, by which the receiver detects a copied data
+                // directory. Omit it if the sender's process has ended. On a real network, a late frame from that
+                // process would arrive without a handshake, and so without this check.
                 process.hasEnded() ? List.of() : starts,
                 binding.admission().clusterName(),
                 binding.admission().clusterKind());
@@ -375,8 +375,8 @@ final class Endpoint {
         if (refusedBy.put(to, verdict.code()) != verdict.code()) {
             Verdict refusal = verdict;
             process.after(network.delay(), () -> {
-                // If the peer still refuses, mark it as disconnected. This imitates a real network, where a refusal
-                // closes the connection and the member has to connect again.
+                // If the peer is still refusing handshakes, mark it as disconnected. On a real network, the refusal
+                // would close the connection.
                 if (refusedBy.get(to) == refusal.code()) {
                     connected.remove(to, true);
                     binding.listener().refused(to, refusal.code(), refusal.text());

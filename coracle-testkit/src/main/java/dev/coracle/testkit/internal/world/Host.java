@@ -143,9 +143,9 @@ public final class Host {
     }
 
     /**
-     * Returns the largest number of unsynced disk changes, oldest first, that can survive a power cut and still leave
-     * {@code file} incomplete. Dropping only the last change is not always enough, because a change may just write
-     * zeros over zeros.
+     * Returns the largest n such that {@code file} is incomplete after a power cut that keeps only the first n unsynced
+     * disk changes. Losing just the last change may not be enough, because that change may have written zeros over
+     * zeros.
      */
     private int longestIncompletePrefix(Path file) {
         int kept = disk.unsynced();
@@ -284,7 +284,9 @@ public final class Host {
         faultyGroup = group;
     }
 
-    /** Makes the state machine of one hosted group hang until this is called with null. {@link #recover} does not end it. */
+    /**
+     * Makes the state machine of one hosted group hang. Pass null to end the hang; {@link #recover} does not end it.
+     */
     public void stallGroup(@Nullable String group) {
         stalledGroup = group;
     }

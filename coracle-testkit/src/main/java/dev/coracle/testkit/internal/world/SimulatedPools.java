@@ -18,14 +18,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulated thread pools of a host. The shared event loop and the shared log sync are the production
- * {@link HostAgents}, each on one simulated thread. Every other agent gets its own simulated thread, as if the growable
- * pools always had a spare one.
+ * The simulated thread pools of a host. The event loop and the log writer that all groups share are the production
+ * {@link HostAgents}, each on one simulated thread. Every other worker gets its own simulated thread, as if the pools
+ * never ran out of threads.
  */
 final class SimulatedPools implements World.Pools {
     private static final long HOUSEKEEPING_NANOS = 1_000_000_000;
 
-    /** An idle timeout that never expires, so that a missed wake-up shows up as a hanging cluster. */
+    /**
+     * An infinite sleep time for idle workers. A missed wake-up then makes the cluster hang, which the test detects.
+     */
     private static final long NO_IDLE_TURNS = Long.MAX_VALUE;
 
     private final SimProcess process;
@@ -106,8 +108,8 @@ final class SimulatedPools implements World.Pools {
 
         @Override
         public void runToEnd(String name, Runnable task) {
-            // Use a new thread, because such a task may block on other tasks. For example, stopping a host waits for
-            // its replicas.
+            // Use a new thread, because the task may wait for other tasks. For example, stopping a host waits for its
+            // replicas to stop.
             process.start(task);
         }
 

@@ -175,7 +175,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
             sendUncounted(response);
         } else if (!maybeSend(response, account)) {
             account.dropped(response.size(), reserved);
-            // Report an unknown outcome instead of a refusal, because the request has taken effect.
+            // The reply was dropped, but the request has taken effect. Report an unknown outcome rather than a refusal.
             failed(Status.UNKNOWN.withDescription("the request was handled, but its reply of " + response.size()
                     + " bytes was dropped, because " + NO_MEMORY.getDescription()));
         }
@@ -185,8 +185,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     public void doneOrRetry(Payload response, Duration timeout) {
         PendingReplies account = accountFor(response);
         if (response.size() > maxResponseBytes) {
-            // The response is too large to send. The request changed no state, so report a definite refusal. Do not
-            // retry, because the response would be just as large.
+            // The response is too large to send. The request was read-only, so it is safe to report it as refused. A
+            // retry is pointless, because its response would be just as large.
             refused(Status.ABORTED.withDescription(tooLarge(response) + "; ask for less"));
             return;
         } else if (account == null) {
@@ -210,8 +210,8 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     /**
-     * Returns the caller's memory account for queued replies, to which the given reply must be charged. Returns null if
-     * the reply does not count against the memory limit.
+     * Returns the tracker of the caller's queued replies, whose memory limit applies to {@code response}. Returns null
+     * if the response is exempt from that limit.
      */
     private @Nullable PendingReplies accountFor(Payload response) {
         boolean counted = response.size() > UNCOUNTED_BYTES && response.size() <= maxResponseBytes;

@@ -37,12 +37,12 @@ final class UnaryWindows {
     /**
      * A request that can be sent either over a frame connection or as a unary gRPC call.
      *
-     * <p>A request that has waited in the queue is still sent with its full timeout. A separate timer cancels it at its
-     * original deadline. Sending it with only the remaining time could make the call time out quickly, which could be
-     * mistaken for a dead connection.
+     * <p>A request that has waited in the queue is still sent with its full timeout, and a separate timer cancels it at
+     * its original deadline. The remaining time could be very short, and a call that timed out so quickly could make a
+     * healthy connection look dead.
      */
     interface Request {
-        /** Returns null, and sends nothing, if the request cannot travel in a frame now. */
+        /** Sends the request over a frame connection. Returns null without sending if that is not possible now. */
         @Nullable
         CompletableFuture<byte[]> maybeSendInFrame();
 
@@ -87,7 +87,10 @@ final class UnaryWindows {
         this.onUnsent = onUnsent;
     }
 
-    /** Sends a request now or later. The caller must limit the number of requests. The future may be cancelled. */
+    /**
+     * Sends a request, or queues it if too many calls are unconfirmed. The caller must bound the queue, and may cancel
+     * the future.
+     */
     CompletableFuture<byte[]> call(String address, Duration timeout, Request request) {
         Window window;
         WaitingCall waiting = null;
@@ -184,8 +187,8 @@ final class UnaryWindows {
                 forget(address);
                 throw e;
             }
-            // The end of a call normally shows that the node has read this call and all earlier ones. That does not
-            // hold if the call was canceled or timed out here, so pass 0 in that case.
+            // A finished call shows that the node has read this call and all earlier ones. A call that was canceled or
+            // timed out locally does not, so pass 0, which confirms no call.
             CompletableFuture<?> unused =
                     reply.whenComplete((bytes, failure) -> onCallEnded(isGivenUp(failure) ? 0 : number, failure));
             return reply;
@@ -240,8 +243,8 @@ final class UnaryWindows {
             try {
                 control.execute(this::sendQueue);
             } catch (OutOfMemoryError noThread) {
-                // No thread could be started. The next call of resume() tries again. That call comes at the latest when
-                // a queued request times out.
+                // No thread could be started. The next resume() call tries again, at the latest when a queued request
+                // times out.
                 endSending();
             }
         }

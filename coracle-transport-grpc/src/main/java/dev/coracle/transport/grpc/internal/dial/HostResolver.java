@@ -30,7 +30,7 @@ final class HostResolver extends NameResolver {
      */
     private final String location;
 
-    /** The latest look-up. gRPC calls a resolver from one thread at a time. */
+    /** The latest DNS lookup. It needs no lock, because gRPC calls a resolver from one thread at a time. */
     private CompletableFuture<List<InetAddress>> lookup = CompletableFuture.completedFuture(List.of());
 
     private volatile @Nullable Listener2 listener;
@@ -45,7 +45,7 @@ final class HostResolver extends NameResolver {
      * {@code address}. The name resolver is set only on this channel, because a globally registered resolver could
      * become the application's default and would leak this class loader.
      */
-    @SuppressWarnings("deprecation") // The only alternative to nameResolverFactory() is gRPC's global registry.
+    @SuppressWarnings("deprecation") // Avoiding nameResolverFactory() would require gRPC's global registry.
     static NettyChannelBuilder channelTo(HostPort address, String location, ChannelCredentials credentials) {
         return NettyChannelBuilder.forTarget(SCHEME + ":///peer", credentials)
                 .nameResolverFactory(new NameResolver.Factory() {
@@ -80,7 +80,7 @@ final class HostResolver extends NameResolver {
         }
     }
 
-    @SuppressWarnings("deprecation") // Older gRPC versions, still in use, lack the deprecated API's successor.
+    @SuppressWarnings("deprecation") // Older gRPC versions lack the replacement for onResult().
     private void resolved(List<InetAddress> ips) {
         List<EquivalentAddressGroup> found = ips.isEmpty()
                 ? List.of(new EquivalentAddressGroup(InetSocketAddress.createUnresolved(location, address.port())))

@@ -49,7 +49,9 @@ public final class NameWatch {
                 dialer::forget);
     }
 
-    /** Creates a monitor that passes each check to {@code later}, which runs it after a delay. */
+    /**
+     * Creates a monitor that schedules its DNS checks through {@code later}, which must run each check after a delay.
+     */
     public NameWatch(
             Consumer<Runnable> later,
             Function<String, CompletableFuture<List<InetAddress>>> resolver,

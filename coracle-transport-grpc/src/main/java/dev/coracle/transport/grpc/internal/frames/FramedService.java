@@ -10,10 +10,10 @@ import java.util.function.Supplier;
 /**
  * A service that peers can call over a {@link FrameConnection}.
  *
- * @param preface the first bytes of its connections
- * @param maxFrameBytes the largest frame that it accepts
- * @param executors supplies each call with an executor for its listener's callbacks
- * @param handler starts serving a call and returns its listener
+ * @param preface the bytes that a connection to this service starts with
+ * @param maxFrameBytes the maximum size of a received frame
+ * @param executors supplies an executor for each call, on which the call's listener runs
+ * @param handler starts serving a call and returns the call's listener
  */
 public record FramedService(
         byte[] preface,

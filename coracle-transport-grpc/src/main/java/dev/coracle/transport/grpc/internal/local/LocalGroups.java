@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The groups that a transport carries: the root group, and on a host those that are attached. Thread-safe. */
+/**
+ * The Raft groups that share a transport: the root group and, on a host, the groups added with {@code attach}.
+ * Thread-safe.
+ */
 public final class LocalGroups {
     /** The root group. Its inbox is started and closed with the transport. */
     public final LocalGroup root;

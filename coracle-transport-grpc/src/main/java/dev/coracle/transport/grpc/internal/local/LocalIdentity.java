@@ -21,7 +21,9 @@ public final class LocalIdentity {
         address = newAddress;
     }
 
-    /** Sets the IDs of this data directory's most recent process starts, which handshakes announce. */
+    /**
+     * Sets the IDs of the most recent process starts that used this data directory. Handshakes send these IDs to peers.
+     */
     public void tellStarts(List<Long> newStarts) {
         starts = newStarts;
     }

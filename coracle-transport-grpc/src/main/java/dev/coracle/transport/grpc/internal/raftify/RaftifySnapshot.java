@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  * straight into the connection's buffers, so all of it is in direct memory until it has been sent.
  */
 public final class RaftifySnapshot extends OutgoingSnapshot {
-    /** The slowest transfer rate that the deadline allows for, in addition to the receiver's processing time. */
+    /**
+     * The slowest tolerated transfer rate. A transfer's timeout is its duration at this rate, plus the stall timeout.
+     */
     private static final long MIN_BYTES_PER_SECOND = 64 << 10;
 
     private final Dialer dialer;
@@ -62,7 +64,7 @@ public final class RaftifySnapshot extends OutgoingSnapshot {
         Attempt attempt = new Attempt(from, target, channel, newCall);
         newCall.start(attempt, new Metadata());
         newCall.request(2);
-        // Only now may other threads cancel the call: gRPC's calls are not thread-safe while they start.
+        // Publish the call only after starting it. Other threads may then cancel it, which is unsafe during start().
         call = newCall;
         String reason = cancelReason();
         if (reason != null) {

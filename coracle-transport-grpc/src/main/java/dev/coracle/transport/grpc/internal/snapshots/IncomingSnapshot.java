@@ -62,15 +62,15 @@ final class IncomingSnapshot {
     private volatile @Nullable SnapshotReceiver source;
 
     /**
-     * Whether a connection has ever been attached. Set after {@link #source}, so that a new transfer never looks
-     * interrupted.
+     * Whether this transfer has ever had a connection. Set after {@link #source}, so that {@code isWaiting} never
+     * mistakes a new transfer for an interrupted one.
      */
     private volatile boolean wasAttached;
 
     /**
-     * Whether the sender has sent its last chunk on the current connection. The final acknowledgment must wait for that
-     * chunk, even if the snapshot is already stored. The sender interprets the first response on a connection as the
-     * position to resume from, and fails if the call closes while it is still sending.
+     * Whether the last chunk has arrived on the current connection. The final acknowledgment must wait for that chunk,
+     * even if the snapshot is already stored. An earlier acknowledgment could be mistaken for the position to resume
+     * from, and would close the call while the sender is still sending.
      */
     private boolean lastChunkReceived;
 
@@ -140,9 +140,9 @@ final class IncomingSnapshot {
     }
 
     /**
-     * Continues on a new connection, which replaces the previous one.
+     * Continues this transfer on a new connection, which replaces the previous one.
      *
-     * @return the reply that states the progress so far, or null if the transfer has been dropped
+     * @return the reply that tells the sender how much has been received, or null if the transfer has been dropped
      */
     synchronized @Nullable SnapshotReply attach(SnapshotReceiver newSource, SnapshotHead head) throws StorageException {
         if (stage == Stage.DROPPED) {
@@ -172,11 +172,11 @@ final class IncomingSnapshot {
     }
 
     /**
-     * Appends a chunk.
+     * Appends a chunk of snapshot data.
      *
      * @return true if the snapshot is complete and durable, and so ready for {@link #deliver}
-     * @throws StatusException if the data contradicts the announcement, which drops the transfer, or if the connection
-     *     is no longer the current one
+     * @throws StatusException if {@code from} is no longer the current connection, or if the chunk is invalid for this
+     *     transfer. An invalid chunk also drops the transfer
      */
     synchronized boolean append(SnapshotReceiver from, SnapshotChunk chunk)
             throws StatusException, StorageException, IOException {
@@ -295,7 +295,7 @@ final class IncomingSnapshot {
         }
     }
 
-    /** Discards the partial data, unless another connection has taken over. */
+    /** Drops this transfer if it is incomplete and {@code from} is still its current connection. */
     synchronized void dropIfPartial(SnapshotReceiver from) {
         if (source == from && stage == Stage.RECEIVING) {
             drop();

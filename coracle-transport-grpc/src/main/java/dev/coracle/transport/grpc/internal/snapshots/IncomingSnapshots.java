@@ -14,18 +14,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot transfers that this node is receiving, or that are interrupted and waiting to resume. There is at most
- * one transfer per Raft group and sender, and the total number is limited. An interrupted transfer is discarded when a
- * snapshot of its group arrives that is at least as new, or when the limit is reached and any other snapshot arrives.
+ * The snapshot transfers that this node is receiving, including interrupted ones that may resume. There is at most one
+ * transfer per Raft group and sender, and the total number is limited. An interrupted transfer is discarded in two
+ * cases: an equal or newer snapshot of its group arrives, or another transfer needs its place under the limit.
  *
- * <p>All transfers of one group belong to the same term, because the node would ignore an earlier leader's snapshot,
- * and the disk may have space for only one.
+ * <p>Only the transfers from a group's latest term are kept. The node would ignore an earlier leader's snapshot, and
+ * the disk may have space for only one snapshot.
  *
- * <p>A multi-group host queues the connections that exceed the limit, so that senders are served in order. If it
- * refused them, the sender whose transfer had just ended would always be first to start another.
+ * <p>A multi-group host queues the connections that exceed the limit, so that senders are served in order. If they were
+ * refused and had to retry, the sender whose transfer had just ended would always start the next one first.
  */
 public final class IncomingSnapshots {
-    /** The transfer to which a connection was attached, and its progress at that time. */
+    /** The snapshot transfer that a connection has started or resumed, and how much data had already been received. */
     record Attachment(IncomingSnapshot snapshot, SnapshotReply held) {}
 
     /**
@@ -148,8 +148,8 @@ public final class IncomingSnapshots {
     }
 
     /**
-     * Handles a broken connection. If the connection was transferring a snapshot, its sender gets a grace period to
-     * reconnect. After that period, a queued connection may start its own transfer instead.
+     * Handles a broken connection. If it was transferring a snapshot, the sender gets a grace period to reconnect.
+     * After that period, a connection that is waiting to start a transfer may replace the interrupted one.
      */
     synchronized void onCancel(SnapshotReceiver source) {
         if (!queued.remove(source)) {

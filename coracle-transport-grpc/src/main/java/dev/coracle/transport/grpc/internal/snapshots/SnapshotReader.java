@@ -57,8 +57,8 @@ final class SnapshotReader {
     }
 
     /**
-     * Checks that exactly the declared number of bytes has been read, and that no data follows. The check reads the end
-     * of the stream, which may be the only point at which corruption is detected.
+     * Returns whether exactly the snapshot's declared size has been read, and no data follows. This method reads past
+     * the last byte, because a stream may detect corruption only at its end.
      */
     boolean endsAsDeclared() throws IOException {
         return position == source.size() && data.read() < 0;

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * the calling thread's stack.
  */
 public final class CallerThreads {
-    /** Opens a port or a client. */
+    /** A task that opens a server port or a client. */
     public interface Opening<T> {
         T open() throws IOException;
     }

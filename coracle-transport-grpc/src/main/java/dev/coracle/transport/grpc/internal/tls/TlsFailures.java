@@ -60,7 +60,7 @@ public final class TlsFailures {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
     }
 
-    /** The innermost message, which may quote the peer's certificate. */
+    /** Returns the message of the innermost cause. It is sanitized, because it may quote the peer's certificate. */
     private static String message(Throwable failure) {
         String text = causes(failure)
                 .map(Throwable::getMessage)

@@ -83,7 +83,8 @@ public final class TlsGuard extends ChannelDuplexHandler {
                 return;
             } else if (trust != null) {
                 established = true;
-                // Verify the peer periodically, because a peer that sends nothing never triggers the check on a read.
+                // Also verify the peer's certificate periodically. channelRead() verifies it too, but never runs for an
+                // idle peer.
                 var timer = context.executor()
                         .scheduleWithFixedDelay(
                                 () -> verifyPeer(context), CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
