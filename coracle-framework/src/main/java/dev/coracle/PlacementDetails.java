@@ -39,7 +39,10 @@ public interface PlacementDetails {
 
     /** The progress of moving a replica to another host. */
     interface Progress {
-        /** Returns the number of bytes that the target host has received, out of the group's {@link Size#bytes}. */
+        /**
+         * Returns the number of bytes that the target host has received so far. {@link Size#bytes} gives the
+         * approximate total.
+         */
         long bytes();
 
         /** Returns how long the reporting host has known about the move. */
@@ -60,8 +63,8 @@ public interface PlacementDetails {
 
     /**
      * Returns the availability zones whose failure would cause an outage. Each zone is mapped to the names of the
-     * groups that would lose their majority. The list is empty if no application group is affected, but the hosts as a
-     * whole would lose their majority.
+     * groups that would lose their majority. A zone is mapped to an empty list if only the cluster of hosts would lose
+     * its majority, and none of the application's groups would.
      */
     Map<String, List<String>> zonesAtRisk();
 

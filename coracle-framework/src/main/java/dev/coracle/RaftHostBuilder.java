@@ -213,7 +213,7 @@ public final class RaftHostBuilder {
 
     /**
      * Tells this host to ignore the cluster with the given ID. Normally, a host that bootstrapped its own cluster
-     * refuses to start if another cluster with the same name lists a host at this host's address. See
+     * refuses to start if its address belongs to a member of another cluster with the same name. See
      * {@link RaftBuilder#ignoreCluster}.
      */
     public RaftHostBuilder ignoreCluster(String clusterId) {

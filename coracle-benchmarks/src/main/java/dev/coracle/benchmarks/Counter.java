@@ -20,14 +20,14 @@ public final class Counter implements QueryableStateMachine<byte[], @Nullable Vo
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway misses that the result type is nullable.
+    @SuppressWarnings("NullAway") // NullAway wrongly reports the null result as an error.
     public @Nullable Void apply(byte[] command) {
         count++;
         return null;
     }
 
     @Override
-    @SuppressWarnings("NullAway") // NullAway misses that the result type is nullable.
+    @SuppressWarnings("NullAway") // NullAway wrongly reports the null result as an error.
     public @Nullable Void query(byte[] query) {
         return null;
     }

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Owns the directory and the nodes of one benchmark run, and removes both when it is closed. If the JVM shuts down
- * first, a hook stops the nodes, which makes the run fail and close this session.
+ * Owns the directory and the nodes of one benchmark run. Closing the session stops the nodes and deletes the directory.
+ * If the JVM shuts down first, a shutdown hook stops the nodes. The run then fails, and closes this session.
  */
 public final class Session implements AutoCloseable {
     private static final int CLOSE_SECONDS = 20;
@@ -70,7 +70,7 @@ public final class Session implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            // The JVM is already shutting down, so the hook cannot be removed. It has nothing left to do.
+            // The shutdown hook cannot be removed, because the JVM is already shutting down. That is harmless.
             interrupted = true;
         }
     }

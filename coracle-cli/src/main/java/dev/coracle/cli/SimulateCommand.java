@@ -160,7 +160,8 @@ final class SimulateCommand implements Callable<Integer> {
             // Turn off Coracle's logging, because members constantly fail and log errors in a simulation.
             ((Logger) LoggerFactory.getLogger("dev.coracle")).setLevel(Level.OFF);
         } else {
-            // Install an empty trace listener, because simulated members log only if one is set.
+            // Simulated members write logs only if the simulation has a listener for its trace, so set one that does
+            // nothing.
             simulation = simulation.diary(line -> {});
         }
         PrintWriter out = spec.commandLine().getOut();

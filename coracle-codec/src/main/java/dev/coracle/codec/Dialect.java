@@ -12,7 +12,7 @@ public enum Dialect {
     /** The protocol of the Rust library raft-rs, whose messages are defined in {@code eraftpb}. */
     RAFT_RS(RaftRsCodec.INSTANCE);
 
-    @SuppressWarnings("ImmutableEnumChecker") // The codecs have no state.
+    @SuppressWarnings("ImmutableEnumChecker") // The codecs are stateless, and thus immutable.
     private final MessageCodec codec;
 
     Dialect(MessageCodec codec) {

@@ -5,8 +5,9 @@ import java.io.PrintWriter;
 import java.util.function.Consumer;
 
 /**
- * Prints, for each restored or recovered group, the last emitted event that its state still contains. Unless
- * {@code --publish} was given, it first prints a note that event publishing is suspended until the operator resumes it.
+ * Prints the last event that each group had emitted according to its restored or recovered data. Unless
+ * {@code --publish} was given, this class first prints a note that no events are published until the operator allows
+ * it.
  */
 final class LastEvents implements Consumer<LastEvent> {
     private final PrintWriter out;

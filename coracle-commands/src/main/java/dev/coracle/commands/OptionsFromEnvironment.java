@@ -53,7 +53,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     public OptionsFromEnvironment() {}
 
     @Override
-    @SuppressWarnings("JdkObsolete") // Picocli's interface requires a Stack.
+    @SuppressWarnings("JdkObsolete") // The overridden picocli method takes a Stack.
     public final boolean preprocess(
             Stack<String> arguments, CommandSpec command, @Nullable ArgSpec unused, Map<String, Object> info) {
         Options options = new Options(arguments, command);
@@ -103,8 +103,8 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
     }
 
     /**
-     * Returns a description of where an option's fallback value is stored, for use in error messages. An example is a
-     * file name and a key. Fallback values are those that the lookup returned by {@link #more} supplies.
+     * Describes where an option's fallback value is stored, such as a file name and a key. The description is used in
+     * error messages. Fallback values come from {@link #more}.
      */
     protected String placeOf(String option) {
         return "the setting for " + option;
@@ -185,8 +185,8 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
         }
 
         /**
-         * Fills in the options that are still unset with values from {@code source}. Returns a map from the name of
-         * each option that was filled in to a description of where its value came from.
+         * Sets each option that is still unset to its value in {@code source}, if there is one. Returns the names of
+         * the options that were set, each mapped to a description of where the value came from.
          */
         Map<String, String> complete(UnaryOperator<@Nullable String> source, UnaryOperator<String> place) {
             List<OptionSpec> open = command.options().stream()
@@ -203,7 +203,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
                             && "false".equalsIgnoreCase(value)
                             && isExcluded(option, command.argGroups());
                     if (value != null && !value.isEmpty() && !redundant && !isGiven(option)) {
-                        // If two added options are mutually exclusive, picocli reports the error.
+                        // Mutually exclusive options may both be added here. Picocli reports that conflict later.
                         arguments.add(name + "=" + value);
                         given.add(name);
                         added.put(name, place.apply(name));

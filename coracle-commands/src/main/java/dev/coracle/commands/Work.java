@@ -7,7 +7,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** The body of a command-line command. */
+/** The code that a CLI command executes. */
 @FunctionalInterface
 interface Work {
     /** Runs the command and returns its exit status. */

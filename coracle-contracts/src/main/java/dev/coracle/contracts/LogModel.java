@@ -48,9 +48,9 @@ public final class LogModel {
     }
 
     /**
-     * Records that a sync has completed. The log store may skip the sync if the only unsynced change is a higher commit
-     * index, so this model does not count such a change as durable. The exception is a commit index that commits a
-     * snapshot.
+     * Records that a sync has completed. If the only unsynced change is a higher commit index, the log store may skip
+     * the sync, so this model still treats the change as unsynced. However, a commit index that commits a snapshot must
+     * always be synced.
      */
     public void sync() {
         HardState before = state(synced);
@@ -145,8 +145,8 @@ public final class LogModel {
         long commit = state(count).commit();
         NavigableMap<Long, Entry> entries = new TreeMap<>();
         start.entries().forEach(entry -> entries.put(entry.index(), entry));
-        // A snapshot replaces the log only if the final commit index covers the snapshot. An uncommitted snapshot is
-        // dropped, along with the entries that follow it.
+        // A snapshot replaces the log only if the last recorded commit index is at least the snapshot's index.
+        // Otherwise, the snapshot is dropped, along with the entries that follow it.
         long lost = 0;
         for (Appended record : appended.subList(0, count)) {
             if (record.entry().isPresent()) {

@@ -15,7 +15,7 @@ public record ConfChangeV2(ConfChangeTransition transition, List<ConfChangeSingl
         changes = List.copyOf(changes);
     }
 
-    /** Returns a change with the given steps, which uses a joint configuration only if there is more than one. */
+    /** Returns a change with the given steps. The change uses a joint configuration only if it has several steps. */
     public static ConfChangeV2 of(ConfChangeSingle... changes) {
         return new ConfChangeV2(ConfChangeTransition.AUTO, List.of(changes), Bytes.EMPTY);
     }

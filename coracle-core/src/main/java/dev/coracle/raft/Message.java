@@ -113,7 +113,7 @@ public sealed interface Message {
      */
     record Append(long from, long to, long term, long logTerm, long index, List<Entry> entries, long commit)
             implements Message {
-        /** Returns a copy of this append with different entries and commit index, after the same preceding entry. */
+        /** Returns a copy of this message with the given entries and commit index. All other fields are unchanged. */
         Append with(List<Entry> newEntries, long newCommit) {
             return new Append(from, to, term, logTerm, index, newEntries, newCommit);
         }

@@ -283,7 +283,7 @@ final class RaftLog {
 
     /**
      * Returns the next committed entries to apply, up to the size limit. Entries that are not yet persisted are
-     * included only if {@code allowUnstable} is true, in which case the caller must store a batch before applying it.
+     * included only if {@code allowUnstable} is true. The caller must then persist those entries before applying them.
      */
     List<Entry> nextCommitted(boolean allowUnstable) {
         if (!hasNextCommitted(allowUnstable)) {
@@ -424,7 +424,8 @@ final class RaftLog {
         if (stored == null) {
             return null;
         }
-        // Return only the stored entries if they cover the whole range, or if the size limit has cut them short.
+        // Do not add unstable entries if the stored entries cover the whole range, or have already reached the size
+        // limit.
         if (high <= border || stored.size() < cut - low) {
             return stored;
         }

@@ -21,7 +21,7 @@ public interface RaftLogger {
         INFO,
         /** Problems that the server handles automatically. */
         WARN,
-        /** Invalid requests, which the server ignores. */
+        /** The level for invalid requests that the server has ignored. */
         ERROR,
         /** A violated invariant, after which the server stops. */
         FATAL

@@ -61,8 +61,8 @@ final class Replicator {
     }
 
     /**
-     * Sends the current commit index to a member, unless the member's commit index could not advance beyond what it was
-     * already sent.
+     * Sends the current commit index to a member. Does nothing if the member has already been sent this commit index,
+     * or one that covers all the entries sent to it.
      */
     void bumpCommit(long to, Progress progress) {
         if (to != server.id && progress.canBumpCommit(raftLog.committed())) {
@@ -83,8 +83,8 @@ final class Replicator {
             return maybeSendSnapshot(to, progress);
         }
         @Nullable List<Entry> entries = List.of();
-        // Even with a full in-flight window, send an empty append after each heartbeat response. If all in-flight
-        // appends were lost, its rejection is the only way to find out.
+        // If the in-flight window is full, still send an append after each heartbeat response, but without entries. All
+        // in-flight appends may have been lost, and the leader finds that out only if the follower rejects this append.
         if (progress.next() <= raftLog.lastIndex() && progress.mayCarryEntries()) {
             EntryFetch fetch = new EntryFetch(to, server.term(), !sendIfEmpty);
             try {
@@ -244,9 +244,9 @@ final class Replicator {
 
     /** Handles a follower's request for a snapshot. The follower accepts no entries until it receives one. */
     private boolean onSnapshotRequest(Message.AppendReply message, Progress progress) {
-        // The snapshot request also names the follower's last durable entry. If the leader's log has that entry, treat
-        // the request as an acknowledgment of it. The requested snapshot must include the entry, so the entry must be
-        // committed first, which may need this follower's acknowledgment.
+        // The snapshot request also identifies the follower's last durable entry. If the leader's log has that entry,
+        // count it as acknowledged by the follower. The requested snapshot must include the entry, and can do so only
+        // once the entry is committed. Without this acknowledgment, the entry might never reach a quorum.
         boolean moved = message.logTerm() > 0
                 && raftLog.matches(message.logTerm(), message.rejectHint())
                 && progress.maybeUpdate(message.rejectHint());

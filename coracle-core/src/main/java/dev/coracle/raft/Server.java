@@ -272,8 +272,9 @@ final class Server {
                 send(Message.VoteResponse.of(true, id, message.from(), term, true));
             }
             case STORAGE_APPEND_REPLY -> {
-                // This storage confirmation is from an earlier term. Ignore it for entries, because they may have been
-                // overwritten since. It still applies to a snapshot, because a snapshot contains only committed state.
+                // The storage thread confirms a write that was requested in an earlier term. Do not mark the write's
+                // entries as durable, because they may have been overwritten since. Do mark its snapshot as durable,
+                // because a snapshot contains only committed state.
                 if (message.index() != 0) {
                     log.info(
                             "%x [term: %d] ignored entry appends from a %s message with lower term [term: %d]",
@@ -357,8 +358,9 @@ final class Server {
     }
 
     /**
-     * Commits an entry that another server reported as committed, if this log has the same entry. That is safe for any
-     * sender, because term and index identify the entry. A leader ignores such reports.
+     * Advances the commit index to an entry that a vote message reports as committed, if this log has an entry with the
+     * same index and term. By the log matching property, this is safe even if the sender is not a leader. Does nothing
+     * on a leader.
      */
     void commitByVote(long index, long commitTerm) {
         long before = raftLog.committed();
@@ -490,7 +492,7 @@ final class Server {
 
     void becomePreCandidate() {
         RoleTransitions.check(role.name(), RoleName.PRE_CANDIDATE);
-        // A pre-vote commits the server to nothing, so the term, vote and timer stay unchanged.
+        // Starting a pre-vote does not change this server's term, vote or election timer.
         setLeader(RawNode.NONE);
         take(new Candidate(this, true));
         log.info("%x became pre-candidate at term %d", id, term);
@@ -544,8 +546,8 @@ final class Server {
     }
 
     private void appliedTo(long index, long size) {
-        // The storage and apply threads respond independently, so entries may be reported after a snapshot that covers
-        // them.
+        // Never lower the applied index. The storage thread may already have reported a newer snapshot when the apply
+        // thread reports these entries.
         raftLog.appliedTo(Math.max(index, raftLog.applied()), size);
         Leader leading = leading();
         if (configuration.autoLeave() && leading != null && leading.mayLeaveJoint()) {
@@ -614,7 +616,7 @@ final class Server {
         }
         ConfState members = snapshot.metadata().confState();
         if (!members.contains(id)) {
-            // Reject the snapshot, because this server would otherwise participate in a cluster that does not know it.
+            // Reject the snapshot, because its configuration does not list this server as a member.
             log.warn(
                     "%x attempted to restore snapshot but it is not in the ConfState %s; should never happen",
                     id, Describe.confState(members));

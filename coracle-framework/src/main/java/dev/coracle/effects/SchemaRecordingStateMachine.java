@@ -8,27 +8,30 @@ import org.jspecify.annotations.Nullable;
  */
 public interface SchemaRecordingStateMachine {
     /**
-     * What a host's data directory knows about the schemas of one group type. All of the host's replicas of that type
-     * share one instance. Thread-safe. For Coracle's own modules; applications do not need this interface.
+     * Gives access to the schemas that a host's data directory stores for one group type. All of the host's replicas of
+     * that type share one instance. Thread-safe. For Coracle's own modules; applications do not need this interface.
      */
     interface SchemaStore {
         /**
-         * Returns the schema that a release up to level 8 stored for the type's {@code GroupType.namedCodec} codecs, or
-         * null if the directory has no such schema.
+         * Returns the schema of the group type's {@code GroupType.namedCodec} codecs, as stored by an older Coracle
+         * release (format level 8 or lower). Returns null if the data directory has no such schema.
          */
         byte @Nullable [] legacyShape();
 
         /**
-         * Returns the bytes that were last passed to {@link #write}, possibly before a restart, or null if none were. If the
-         * host has since started without any replica of this group type, those bytes may be outdated, so this method returns
-         * an empty array instead.
+         * Returns the bytes that were last passed to {@link #write}, even before a restart, or null if nothing was ever
+         * written. Returns an empty array if, after that write, the host has been started without a replica of this
+         * group type. The written bytes may be outdated in that case.
          */
         byte @Nullable [] read();
 
         /** Replaces the stored bytes. If the file cannot be written, logs a warning and returns normally. */
         void write(byte[] bytes);
 
-        /** Returns true if the operator has accepted the application's current types with {@code acceptCodecShape}. */
+        /**
+         * Returns true if the operator has used the {@code acceptCodecShape} setting to accept the changes to the
+         * application's types.
+         */
         boolean isAccepted();
 
         /** Returns the sentence that tells an operator how to accept the application's current types. */
@@ -38,10 +41,13 @@ public interface SchemaRecordingStateMachine {
         void setUnreadyReason(String reason);
     }
 
-    /** Returns a checksum of the application's types, from which the host derives the ID for {@code acceptCodecShape}. */
+    /**
+     * Returns a checksum of the application's types. The host derives from it the ID that an operator passes to
+     * {@code acceptCodecShape} to accept a schema change.
+     */
     int schemaChecksum();
 
-    /** Supplies the host's store. Called once, before any of the methods below. */
+    /** Supplies the schemas in the host's data directory. Called once, before any schema check or query. */
     void setSchemaStore(SchemaStore store);
 
     /**
@@ -61,6 +67,9 @@ public interface SchemaRecordingStateMachine {
      */
     String schemaProblem(int requiredLevel);
 
-    /** Returns false while queries must be retried, because the application's schemas have not been recorded yet. */
+    /**
+     * Returns whether this state machine can serve queries. It cannot until the application's schemas have been
+     * recorded, so earlier queries must be retried.
+     */
     boolean servesQueries();
 }

@@ -198,8 +198,9 @@ final class GroupHealth {
                                     ? status.unreadyReason()
                                     : String.join(". ", status.warnings()));
             boolean inTransit = move != null && !voters.contains(host) && status.state() != GroupStatus.State.STOPPED;
-            // Also suppress the warning of a new replica that is merely waiting to be promoted to voter. That replica
-            // is taken to be the target of a move, since a move can be too brief to appear in the placement status.
+            // Also suppress the warning of a new replica that is merely waiting to be promoted to voter. Assume that
+            // the replica belongs to a move, even if the placement status shows none. A short move may never appear
+            // there.
             boolean arrives = wanted > 0 && status.warnings().size() == 1 && Phrase.AWAITS_VOTE.isIn(text);
             if (!text.isEmpty() && !inTransit && !arrives) {
                 notes.add("node " + host + ": " + text);

@@ -19,8 +19,8 @@ public final class Directories {
     public static final String LOST_AND_FOUND = "lost+found";
 
     /**
-     * The name of the lock file that keeps other processes out of a node's directory. It is used if the directory is a
-     * symbolic link or a mount point.
+     * The name of the lock file that keeps other processes out of a node's directory. This file is used only if the
+     * directory is a symbolic link or a mount point.
      */
     public static final String LOCK = ".coracle-lock";
 

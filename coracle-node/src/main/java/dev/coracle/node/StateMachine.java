@@ -9,9 +9,9 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application's replicated state. A single thread passes it the data of committed entries in log order, which is
- * the same on every node. An exception from {@code apply} or {@code restore} stops the node, because its state could
- * otherwise diverge from the other nodes.
+ * The application's replicated state. A single thread applies the committed entries to it in log order, so all nodes
+ * apply the same sequence. An exception from {@code apply} or {@code restore} stops the node, because continuing could
+ * make its state diverge from that of the other nodes.
  */
 public interface StateMachine {
     /**
@@ -54,9 +54,10 @@ public interface StateMachine {
 
     /**
      * Applies a committed entry that carries data and possibly a context, which is extra data from the proposer. The
-     * node calls only this overload. The default ignores the context and calls {@link #apply(long, long, byte[])}. The
-     * context is null if the entry has none, which is always so in etcd's entry format. It must not be modified, and
-     * several entries may share it.
+     * node calls only this overload. The default ignores the context and calls {@link #apply(long, long, byte[])}.
+     *
+     * <p>The context is null if the entry has none. Entries in etcd's format never have one. Do not modify the context,
+     * because several entries may share the array.
      */
     default @Nullable Object apply(long index, long term, byte[] data, byte @Nullable [] context) {
         return apply(index, term, data);
@@ -120,9 +121,9 @@ public interface StateMachine {
     }
 
     /**
-     * Describes any application code that the apply thread is running from a {@link Reply} callback, rather than for a
-     * log entry. An example is "running a command". Returns null if there is no such work. If the apply thread hangs,
-     * the node includes the description in its warning.
+     * Describes what the apply thread is doing if it is running application code that does not belong to a log entry,
+     * such as code in a {@link Reply} callback. An example result is "running a command". Returns null if no such code
+     * is running. If the apply thread hangs, the node includes the description in its warning.
      *
      * <p>This method is called on the event loop's thread, so it must be thread-safe and must not block.
      */

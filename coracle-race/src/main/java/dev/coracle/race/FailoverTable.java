@@ -19,7 +19,7 @@ final class FailoverTable implements Findings {
         this.plan = plan;
     }
 
-    /** Notes the time without a leader in one round. */
+    /** Records the failover time of one benchmark round. */
     void add(Cell cell, Duration time) {
         times.computeIfAbsent(cell, absent -> new ArrayList<>()).add(time);
     }

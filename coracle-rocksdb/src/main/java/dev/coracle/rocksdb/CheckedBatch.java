@@ -59,8 +59,8 @@ final class CheckedBatch extends WriteBatch {
     }
 
     /**
-     * Deletes a key with an ordinary delete instead of RocksDB's SingleDelete. If the key had been written twice,
-     * SingleDelete would let a compaction bring back the older value.
+     * Deletes a key with an ordinary delete. RocksDB's SingleDelete is unsafe for a key that was written more than
+     * once, because a compaction can bring back an older value.
      */
     @Override
     public void singleDelete(byte[] key) throws RocksDBException {

@@ -6,17 +6,19 @@ import java.nio.ByteBuffer;
  * Builds the keys of a log store's database. A key is one byte for its kind, followed by 8-byte big-endian numbers.
  *
  * <pre>
+ *   key                        value
  *   0                          the format
  *   1 group                    the hard state
- *   2 group history            the term and index of the entry before the history's first
+ *   2 group history            the term and index of the entry just before the history's first entry
  *   3 group index              the metadata of a snapshot
  *   4 group history index      an entry
  * </pre>
  *
- * <p>A <em>history</em> is a numbered sequence of consecutive log entries. A group normally has one. After it has
- * received a snapshot from the leader, it writes new entries to a second history until the snapshot is committed. The
- * old history is kept because a crash before the commit must restore it, and the new entries may reuse its indexes.
- * Buffering the new entries in memory instead would need unbounded space.
+ * <p>A <em>history</em> is a numbered sequence of consecutive log entries. A group normally has one. When a group
+ * receives a snapshot from the leader, it writes the following entries to a second history. The old history is kept
+ * until the snapshot is committed, because recovery from a crash before the commit must return to it. The two histories
+ * need separate keys, because their indexes may overlap. Buffering the new entries in memory instead would need
+ * unbounded space.
  */
 final class Keys {
     static final byte[] FORMAT = {0};

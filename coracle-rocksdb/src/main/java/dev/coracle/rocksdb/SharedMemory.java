@@ -129,8 +129,8 @@ final class SharedMemory {
      */
     static synchronized void balance() {
         round++;
-        // Keep the write buffers below 5/12 of the memory budget, because RocksDB's write buffer manager may start its
-        // own flushes at one half.
+        // Keep the write buffers below 5/12 of the memory budget. That leaves a margin below half of the budget, where
+        // RocksDB's write buffer manager may start flushes of its own.
         long excess = -budget / 12 * 5;
         List<Held> held = new ArrayList<>();
         for (Map.Entry<StateDatabase, Long> each : EMPTIED.entrySet()) {
@@ -145,8 +145,8 @@ final class SharedMemory {
         held.sort(Comparator.comparingDouble(one -> -(double) one.bytes * one.rounds));
         for (int i = 0; excess > 0; i++) {
             Held next = held.get(i);
-            // Reset the buffer's age only if the flush has started. If the database was too busy to flush, it keeps its
-            // priority for the next attempt.
+            // Reset the buffer's age only if the flush has started. If the database was too busy to flush, its buffer
+            // stays old, and so is among the first to be tried next time.
             if (next.database.maybeFlush()) {
                 EMPTIED.put(next.database, round);
             }

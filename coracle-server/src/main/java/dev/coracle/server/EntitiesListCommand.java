@@ -29,7 +29,7 @@ final class EntitiesListCommand extends EntitiesCommand.Report {
     void print(EntityAdmin admin, EntityPrinter printer) throws IOException {
         Page<String, Integer> page = admin.keys(after, limit).join();
         List<String> keys = new ArrayList<>(page.keys());
-        // A page is shorter than its limit if the states are large.
+        // Keep fetching: a page has fewer keys than requested if entity states are large.
         while (page.hasMore() && keys.size() < limit) {
             page = admin.keys(page.next().orElseThrow(), limit - keys.size()).join();
             keys.addAll(page.keys());

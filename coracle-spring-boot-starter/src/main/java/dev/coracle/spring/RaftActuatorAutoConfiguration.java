@@ -26,8 +26,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.http.ResponseEntity;
 
 /**
- * Auto-configuration for a member's health indicator, probes, metrics and status page, each if the necessary libraries
- * are present.
+ * Auto-configuration for a member's health indicator, probes, metrics and status page. Each of them is configured only
+ * if the libraries that it needs are present.
  */
 @AutoConfiguration(after = RaftAutoConfiguration.class)
 @ConditionalOnSingleCandidate(Raft.class)

@@ -31,7 +31,7 @@ final class TaskRuns {
         notifyAll();
     }
 
-    /** Runs the request that releases a lock, and counts it while it is in progress. */
+    /** Runs a request that releases a lock. {@code close} waits for the request while it is in progress. */
     void release(Runnable request) {
         synchronized (this) {
             releases++;

@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Polls for a state that a test cannot be notified of. */
+/** Lets a test wait for a condition by polling it. */
 public final class Await {
     /** The time limit for any wait in a test. It is generous, because only a failing test reaches it. */
     public static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -49,9 +49,8 @@ final class ChainReader {
     private final @Nullable SyncedMark mark;
 
     /**
-     * The index in {@code segments} of the segment in which the last recorded sync ended. If that segment is missing
-     * from the list, the value is the list's size if the segment would directly follow the last one, and -1 in any
-     * other case.
+     * The index in {@code segments} of the segment that contains the recorded position of the last sync. The value is
+     * {@code segments.size()} if that segment is missing but would be the next one, and -1 if it is missing otherwise.
      */
     private final int markedSegment;
 
@@ -193,9 +192,9 @@ final class ChainReader {
     }
 
     /**
-     * Returns the recorded position of the last sync, if it can be trusted. Returns null if it does not match this log,
-     * or if another program appears to have written to the log after it. Call this only after all records have been
-     * read.
+     * Returns the recorded position of the last sync, or null if it cannot be trusted. It is not trusted if it does not
+     * match this log, or if another program appears to have appended records beyond that position. Call this only after
+     * all records have been read.
      */
     @Nullable
     SyncedMark ownMark() {
@@ -203,11 +202,11 @@ final class ChainReader {
     }
 
     /**
-     * Returns a log index up to which the log must have been durable, or 0 if there is no evidence of one. If the
-     * readable log ends before this index, its damaged tail is corruption rather than an interrupted write.
+     * Returns a log index up to which the log must have been durable, or 0 if none is known. If the log becomes
+     * unreadable before this index, the cause is corruption rather than an interrupted write.
      *
-     * <p>The result is the highest commit index in the valid records that lie more than {@code maxBatchBytes} after the
-     * damage.
+     * <p>The index is taken from the valid records that lie more than {@code maxBatchBytes} beyond the unreadable part.
+     * It is the highest commit index in those records.
      */
     long provenIndex() {
         return provenIndex;

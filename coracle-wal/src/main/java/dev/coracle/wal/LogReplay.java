@@ -101,8 +101,8 @@ final class LogReplay {
     private final Set<EntryId> snapshots = new LinkedHashSet<>();
 
     /**
-     * The snapshots from a leader that were recorded but never committed. They must not be used for recovery. If the
-     * cluster was later restored from a single member, the log may have different entries at their indexes.
+     * The snapshots from a leader that were recorded but never committed. Recovery must not use them, because the log
+     * may have different entries at their indexes. That happens if the cluster was later restored from a single member.
      */
     private final Set<EntryId> abandoned = new HashSet<>();
 
@@ -193,9 +193,9 @@ final class LogReplay {
     }
 
     /**
-     * Checks whether the log ends with a leader's snapshot that was never committed. If so, the caller must append the
-     * recovered snapshot's record again. Otherwise a later recovery could mistake new entries for a continuation of the
-     * uncommitted snapshot.
+     * Checks whether the log ends with a leader's snapshot that was never committed. If so, the caller must append
+     * another record for the older snapshot that recovery has used instead. Without that record, a later recovery could
+     * treat new entries as following the uncommitted snapshot.
      */
     boolean endsInterrupted() {
         return endsInterrupted;
@@ -210,8 +210,8 @@ final class LogReplay {
         if (base == 0 || log.afterSnapshot) {
             return log.terms.toList();
         }
-        // Start at the log's first entry. The term of the entry before it is unknown, because the segment that held
-        // that entry has been deleted.
+        // Start the list at the log's first entry. The term of the preceding entry is unknown, because its segment has
+        // been deleted.
         return base == log.lastIndex() ? List.of() : log.terms.listBehind(new EntryId(log.term(base + 1), base + 1));
     }
 
@@ -250,8 +250,8 @@ final class LogReplay {
             if (log.afterSnapshot || index == 0) {
                 throw records.corrupt("an entry above index " + log.baseIndex(), "index " + index);
             }
-            // This entry overwrites an index from before the oldest remaining segment, whose original entry was in a
-            // deleted segment. Restart the log at this entry.
+            // This entry overwrites one that was in a deleted segment. It thereby replaces all entries read so far, so
+            // restart the log at this entry.
             log = new Log(new EntryId(0, index - 1), false);
         }
         if (state.commit() > log.lastIndex()) {

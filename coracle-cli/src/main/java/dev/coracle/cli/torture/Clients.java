@@ -30,8 +30,8 @@ final class Clients {
     private static final int MEAN_PAUSE_MILLIS = 8;
     private static final int AFTER_REFUSAL_MILLIS = 40;
     /**
-     * The request timeout of most clients, which is about the duration of a typical election. A few other clients use a
-     * longer timeout, so that they also receive the error that a member sends when it gives up on a request.
+     * The request timeout of most clients. It is about as long as a typical election. A few clients wait longer, so
+     * that they receive the member's own error when a request times out there.
      */
     private static final Duration PATIENCE = Duration.ofMillis(1_500);
 
@@ -72,8 +72,8 @@ final class Clients {
     /**
      * Starts the client threads.
      *
-     * @param outside creates a route that bypasses the members' web API, given a request timeout. Two out of three
-     *     clients use such a route. If this argument is null, all clients use the web API
+     * @param outside takes a request timeout, and returns a way to reach the cluster without the members' web API. Two
+     *     out of three clients use it. If null, all clients use the web API
      */
     void start(long seed, @Nullable Function<Duration, Route> outside) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -172,7 +172,7 @@ final class Clients {
                             + random.nextInt(2 * MEAN_PAUSE_MILLIS));
                 }
             } catch (InterruptedException e) {
-                // Client threads are interrupted only when the JVM shuts down.
+                // Let the thread end. It is interrupted only when the JVM shuts down.
             } catch (RuntimeException | Error e) {
                 failure = e;
             }

@@ -26,7 +26,7 @@ public final class BankHost {
 
     private BankHost() {}
 
-    /** The file that all hosts append to. */
+    /** Returns the bookings file that all hosts share. */
     static Path statement(Path dataDirectory) {
         return dataDirectory.resolveSibling("bookings.txt");
     }

@@ -55,7 +55,10 @@ final class Writers implements AutoCloseable {
         return "value-" + key;
     }
 
-    /** Starts writing. One of the writers runs {@code halfway} while the others continue. */
+    /**
+     * Starts writing. When half of the writes are acknowledged, one writer runs {@code halfway} while the others
+     * continue.
+     */
     void start(Halfway halfway) {
         for (int i = 0; i < members.size(); i++) {
             int first = i;

@@ -42,8 +42,8 @@ public interface BackupSourceClient {
     CompletableFuture<?> pause(long nanos);
 
     /**
-     * Returns the writer to use for backing up groups from older hosts, or null if no older host has been seen. An
-     * older host is one whose release does not support messages between groups.
+     * Returns the writer that backs up groups from hosts whose release predates messages between groups. Returns null
+     * if no such host has been seen.
      */
     default HostBackupHeader.@Nullable GroupWriter older() {
         return null;

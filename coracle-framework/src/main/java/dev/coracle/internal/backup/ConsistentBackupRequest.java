@@ -10,17 +10,18 @@ import java.util.stream.Stream;
  *
  * @param backup a number that identifies the backup. The client chooses it, and uses it in all steps
  * @param group the group's name, or empty for steps that concern all groups
- * @param mark the step's argument. For {@link Step#MARK}, it is the number of the backup barrier. For
- *     {@link Step#OPEN}, it is the group's ID, or 0 for any. For {@link Step#PROBE}, it is the number of deleted
- *     groups. For other steps, it is 0
+ * @param mark the step's argument. For {@link Step#MARK}, it is the number of the barrier, the point in the log at
+ *     which the backup ends. For {@link Step#OPEN}, it is the group's ID, or 0 to accept any ID. For
+ *     {@link Step#PROBE}, it is the number of deleted groups. For other steps, it is 0
  */
 public record ConsistentBackupRequest(Step step, long backup, String group, long mark) {
     /** The steps of a consistent backup. The names of the constants are part of the wire format. */
     public enum Step {
         /**
          * Takes a new snapshot of a group, and opens it for download. The response says whether the group has ever used
-         * effects (events, messages or timers). It also contains the number of the group's current backup barrier (see
-         * {@code MARK}), and a {@link BackupHeader}. The response is empty if the host's replica is not running.
+         * effects (events, messages or timers). It also contains a {@link BackupHeader}, and the number of the group's
+         * latest barrier, which is a point in the log at which a backup ends. The response is empty if the host's
+         * replica is not running.
          */
         OPEN,
         /**
@@ -46,16 +47,16 @@ public record ConsistentBackupRequest(Step step, long backup, String group, long
         RENEW,
         CLOSE,
         /**
-         * Asks the host to delay changes to the catalogue of groups during the backup, or to keep delaying them; see
-         * {@link GroupCatalogueChangeDelayer}. Hosts of release 4d560711 support neither this step nor the constants that
-         * follow it.
+         * Asks the host to start or continue delaying changes to the catalogue of groups during the backup; see
+         * {@link GroupCatalogueChangeDelayer}. Hosts that run the older release 4d560711 do not support this step, or
+         * the steps declared after it.
          */
         HOLD,
         RESUME,
         /**
-         * Waits until a group has withdrawn all undelivered messages whose recipient groups were deleted. The response
-         * says whether the group has ever used effects (events, messages or timers). It also contains the number of the
-         * group's current backup barrier (see {@code MARK}).
+         * Waits until a group's outboxes hold no more messages for deleted groups. The response says whether the group
+         * has ever used effects (events, messages or timers). It also contains the number of the group's latest
+         * barrier, which is a point in the log at which a backup ends.
          */
         PROBE,
         /** Returns the groups and shard sets with which the group exchanges messages. */

@@ -6,7 +6,7 @@ import java.io.InputStream;
 
 /** An input stream that reports the number of bytes read to a listener. */
 public final class CountingStream extends FilterInputStream {
-    /** Called after each read. */
+    /** Receives each read's byte count. */
     public interface Listener {
         void onRead(int bytes, long totalBytes);
     }

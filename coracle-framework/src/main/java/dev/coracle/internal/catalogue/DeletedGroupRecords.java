@@ -23,8 +23,8 @@ public record DeletedGroupRecords(SortedMap<String, PendingGroupDeletion> pendin
             new DeletedGroupRecords(Collections.emptySortedMap(), Collections.emptySortedSet());
 
     /**
-     * Returns the hosts for which the deletion of a group or shard set is waiting, or an empty list if the name is
-     * free.
+     * Returns the hosts that have yet to stop a replica of the named deleted group or shard set. Returns an empty list
+     * if no deletion is pending for that name.
      */
     public List<Long> awaited(String name) {
         // '0' follows '/' in ASCII, so this range holds exactly the shards of the set.

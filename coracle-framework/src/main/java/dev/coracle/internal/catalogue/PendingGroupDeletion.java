@@ -6,13 +6,14 @@ import dev.coracle.internal.bytes.ByteWriter;
 import java.util.List;
 
 /**
- * A deleted group whose replicas may not have stopped yet. The deletion is pending while the remaining replicas could
- * form a majority, because hosts that are partitioned from the root group could keep acknowledging commands.
+ * A deleted group whose replicas may not have stopped yet. Hosts that are partitioned from the root group do not learn
+ * of the deletion, and could keep acknowledging commands. The deletion therefore stays pending until too few replicas
+ * remain to form a majority.
  *
  * @param row the group's last row in the catalogue
  * @param awaited the hosts that have neither stopped their replica nor been removed, in ascending order
- * @param voters the lowest voter count that a stopped replica has reported, excluding voters that were being removed,
- *     or 0 if no replica has reported
+ * @param voters the lowest number of voters that any replica reported when it stopped, or 0 if none has reported.
+ *     Voters that were being removed are not counted
  */
 public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int voters) {
     public PendingGroupDeletion {
@@ -24,9 +25,8 @@ public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int vo
     }
 
     /**
-     * Returns how many of the given voters have a replica that is not scheduled for removal from the group. Only
-     * replicas that are scheduled for removal are ever removed, so every later configuration has at least this many
-     * voters.
+     * Returns how many of the given voters are not scheduled for removal from the group. These voters are never
+     * removed, so every later configuration has at least this many voters.
      */
     public int staying(List<Long> configured) {
         return (int) row.staying().stream().filter(configured::contains).count();
@@ -46,9 +46,9 @@ public record PendingGroupDeletion(GroupMetadata row, List<Long> awaited, int vo
     }
 
     /**
-     * Returns whether the deletion is complete. It is complete once too few replicas can still be running to form a
-     * majority. The majority is computed for one voter fewer than is known, because a leader that has not learned of
-     * the deletion may have removed one more voter.
+     * Returns whether the deletion is complete, which means that too few replicas may still be running to form a
+     * majority. The calculation assumes one voter fewer than the known number, because a leader that has not learned of
+     * the deletion may have removed a voter.
      */
     boolean isComplete() {
         return awaited.size() <= Math.max(0, (voters > 0 ? voters : staying(row.firstMembers())) - 1) / 2;

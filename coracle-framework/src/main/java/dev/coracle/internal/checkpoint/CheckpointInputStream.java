@@ -19,7 +19,7 @@ final class CheckpointInputStream extends InputStream {
     private final Iterator<CheckpointFileList.File> remaining;
     private final CRC32C checksum = new CRC32C();
 
-    /** The file that is being read. */
+    /** The currently open file, or null. */
     private @Nullable Reading reading;
 
     private long position;

@@ -92,8 +92,8 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     }
 
     /**
-     * Returns whether a checkpoint is larger than the state machine's current files, as happens when a copied state has
-     * since shrunk. Thread-safe.
+     * Returns whether a checkpoint is larger than the state machine's current files. That happens if the state has
+     * shrunk since it was copied into the checkpoint. Thread-safe.
      */
     private boolean isOversizedCopy(Checkpoint checkpoint) {
         try {
@@ -157,8 +157,8 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
                 machine.restore(data);
             }
         } catch (StorageException e) {
-            // Wrap the exception. The node reports a StorageException cause as a storage failure instead of blaming the
-            // application.
+            // Keep the StorageException as the cause, so that the node reports a storage failure rather than an error
+            // in the application.
             throw new IOException(e);
         }
     }
@@ -249,9 +249,9 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     }
 
     /**
-     * Captures the data that is compared between members to verify that their states are equal. Normally this is the
-     * state machine's digest. While some members may still have on-heap state machines, the snapshot is used instead,
-     * so that all members compare data in the same format.
+     * Captures the data that members compare to verify that their states are equal. Normally this is the state
+     * machine's digest. A snapshot is used instead while the cluster may still have members with on-heap state
+     * machines, so that all members produce the same format.
      */
     @Override
     public Optional<StateMachine.PinnedState> pinDigest(CompatibilityVersion required) {
@@ -263,9 +263,9 @@ public final class DiskStateMachineLifecycle implements StateMachineSnapshotter 
     /**
      * Captures the state in the snapshot format of on-heap state machines.
      *
-     * <p>An on-disk state machine need not support that format. If it does not, and no member is known to have an
-     * on-heap state machine, this method returns an empty optional. If such a member exists, this method returns a
-     * placeholder that throws an explanatory exception when it is written.
+     * <p>If this on-disk state machine does not support that format, the result is normally empty. However, if some
+     * member is known to have an on-heap state machine, the result is a placeholder that throws an explanatory
+     * exception when it is written.
      */
     private Optional<StateMachine.PinnedState> forHeap() {
         Optional<StateMachine.PinnedState> snapshot = snapshot();

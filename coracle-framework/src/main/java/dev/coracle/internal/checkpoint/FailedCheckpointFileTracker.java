@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the checkpoint files that may be corrupt because a read or a checksum check has failed. A snapshot that
- * contains such a file can be opened only if the file passes a new check. If the check fails, transfers and backups
- * fail before they send any data, and the node takes a new checkpoint. Thread-safe.
+ * Tracks the checkpoint files that have failed a read or a checksum check, and so may be corrupt. Such a file is
+ * checked again whenever a snapshot that contains it is opened. If it fails again, the transfer or backup fails before
+ * sending any data, and the node takes a new checkpoint. Thread-safe.
  */
 final class FailedCheckpointFileTracker {
     private final Set<CheckpointFileList.File> files = ConcurrentHashMap.newKeySet();

@@ -25,12 +25,14 @@ final class ClientLeaderSearch {
      */
     enum Goal {
         /**
-         * Finds the leader. If the leader does not respond in time, the search accepts a member that can forward
-         * requests to it. The time limit is long enough for the cluster to replace a frozen leader.
+         * The search looks for the leader. If the leader does not respond within the time limit, the search accepts a
+         * member that can forward requests to the leader. The limit is long enough for the cluster to replace a hung
+         * leader.
          */
         LEADER(2500),
         /**
-         * The search looks for a member that knows who the leader is. If it finds none in time, it accepts any member.
+         * The search looks for a member that knows the leader. If none responds within the time limit, any member is
+         * accepted.
          */
         MEMBER(1000);
 
@@ -154,9 +156,8 @@ final class ClientLeaderSearch {
         // Discard responses from other clusters. Such responses may have been collected before this client learned its
         // own cluster's ID.
         replies.values().removeIf(reply -> cluster.id() != 0 && reply.clusterId() != cluster.id());
-        // Fall back to a follower only if the leader that the follower names has not responded to this search. If that
-        // node has responded, it must have denied being the leader, which means that the follower's information is
-        // outdated.
+        // Skip any follower whose reported leader has responded to this search. That node must have denied being the
+        // leader, or the search would have ended, so the follower's information is outdated.
         replies.values().stream()
                 .filter(reply ->
                         reply.knowsLeader() && !replies.containsKey(reply.list().leaderAddress()))
@@ -180,8 +181,8 @@ final class ClientLeaderSearch {
             if (error == null) {
                 result.complete(reply);
             } else {
-                // If both errors say that a different cluster responded, report the one from followRestored. That error
-                // may also explain why the client did not switch to the other cluster.
+                // If both error and mostTelling say that a different cluster responded, report error. It may also
+                // explain why the client did not switch to that cluster.
                 Throwable reason = RpcClientUtils.isOtherCluster(error) && RpcClientUtils.isOtherCluster(mostTelling)
                         ? error
                         : mostTelling;

@@ -58,8 +58,8 @@ final class ClusterProbe {
         if (list.leader() == RawNode.NONE) {
             return CompletableFuture.completedFuture("");
         }
-        // Give the member only a fifth of the timeout to reach its leader, which may be down. A long wait would delay
-        // even clients that do not need the cluster's name.
+        // The member forwards this request to its leader, which may be down. Limit that to a fifth of the timeout,
+        // because the wait also delays clients that do not need the cluster's name.
         byte[] request = LeaderTaskCodec.request(new ReserveMemberIdTask("", address, 0), true, timeout.toNanos() / 5);
         return RpcClientUtils.send(caller, id, address, CallKind.JOIN_TICKET, request, timeout)
                 .thenApply(RpcClientUtils.decoding(address, reply -> {

@@ -91,8 +91,8 @@ public final class HostBackupDownloader {
         try {
             return readConfirmed(found);
         } catch (IOException e) {
-            // Fall back to the hosts' local catalogues. The hosts may have just lost their leader, or be partitioned
-            // from each other.
+            // No majority has confirmed the catalogue, perhaps because the hosts have lost their leader or are
+            // partitioned. Fall back to each host's local copy.
             GroupCataloguePollResult known = GroupCataloguePollResult.ask(calls, found, addresses);
             GroupCatalogueState latest = known.latest();
             if (latest == null || (known.majorityRuns() && found.knowsLeader())) {

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * Waits for the old replicas that a {@link OnlineRestoreClient} replaces to stop. An old replica keeps serving queries until
- * its host learns of the restore. Blocks the calling thread.
+ * Waits until the old replicas of the groups restored by an {@link OnlineRestoreClient} have stopped. An old replica
+ * keeps serving queries until its host learns of the restore. Blocks the calling thread.
  */
 final class OldReplicaShutdownWaiter {
     private final MemberAdminClient calls;

@@ -30,7 +30,7 @@ public record OpenSessionTask(long nonce) implements LeaderTask<SessionId> {
 
     @Override
     public boolean isIdempotent() {
-        return true; // A retry may open a second session. That is harmless: the unused one expires.
+        return true; // A retry may open a second session, but the unused session simply expires.
     }
 
     @Override

@@ -169,8 +169,8 @@ final class DataSubdirectories {
                     } else {
                         List<Path> targets = linkTargets();
                         Directories.setAside(disk, from, to, suffix);
-                        // One subdirectory may be a symbolic link into the subdirectory that was just renamed. Recreate
-                        // the link targets, so that no link is left dangling.
+                        // A subdirectory may be a symbolic link whose target was inside the directory that was just
+                        // renamed. Recreate the targets of all links, so that no link is left dangling.
                         for (Path target : targets) {
                             disk.createDurably(target);
                         }

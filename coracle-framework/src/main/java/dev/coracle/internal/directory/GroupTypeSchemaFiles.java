@@ -16,22 +16,24 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema files of a host's group types. Each type has a {@link CodecSchemaFile}. A type whose state machine is a
- * {@link SchemaRecordingStateMachine} also has the file {@code schemas-TYPE}, whose content the state machine defines.
- * Such a type never changes {@code shape-TYPE}, which describes the values that earlier releases stored.
+ * The schema files of a host's group types. Each type has a {@link CodecSchemaFile} named {@code shape-TYPE}. If the
+ * type's state machine is a {@link SchemaRecordingStateMachine}, it records its schemas in a second file,
+ * {@code schemas-TYPE}. The first file is then never updated, and only describes the values that earlier releases
+ * stored.
  */
 public final class GroupTypeSchemaFiles {
     private final Map<String, CodecSchemaFile> codecs = new TreeMap<>();
     private final Map<String, Store> stores = new TreeMap<>();
 
     /**
-     * Checks the application's types against the data directory.
+     * Checks that the application's types are compatible with the schemas in the data directory.
      *
-     * @param samples the settings of one replica for each type, by the type's name
+     * @param samples the settings of one replica of each group type, by type name
      */
     public GroupTypeSchemaFiles(Disk disk, DataDirectory directory, Map<String, MemberConfiguration<?, ?, ?>> samples)
             throws StartException, StorageException {
-        // One ID covers all types, so that the advice in an error still works if several types have changed.
+        // Compute one schema ID for all group types. The single ID that an error tells the operator to accept then
+        // covers every type that has changed.
         int checksum = 0;
         for (MemberConfiguration<?, ?, ?> sample : new TreeMap<>(samples).values()) {
             if (sample.machine instanceof SchemaRecordingStateMachine machine) {
@@ -63,8 +65,9 @@ public final class GroupTypeSchemaFiles {
     }
 
     /**
-     * Stores the codec schemas of all types, and empties the file {@code schemas-TYPE} of each type that has no replica
-     * on this host. Only replicas keep that file up to date. Called before the first replica starts.
+     * Stores the codec schemas of all group types. Also empties the file {@code schemas-TYPE} of each type that has no
+     * replica on this host, because the file would become outdated without a replica to update it. Called before the
+     * first replica starts.
      */
     public void store(Set<String> typesWithReplicas) {
         codecs.values().forEach(CodecSchemaFile::store);
@@ -77,7 +80,6 @@ public final class GroupTypeSchemaFiles {
         });
     }
 
-    /** Calls {@link CodecSchemaFile#onUndecodableData} for the given type. */
     public void onUndecodableData(String type) {
         Objects.requireNonNull(codecs.get(type)).onUndecodableData();
     }
@@ -89,7 +91,7 @@ public final class GroupTypeSchemaFiles {
         }
     }
 
-    /** Returns why the application's types keep the host from being ready, or the empty string if they do not. */
+    /** Returns the schema problem that keeps the host from being ready, or the empty string if there is none. */
     public String unreadyReason() {
         return stores.values().stream()
                 .map(store -> store.unreadyReason)
@@ -112,7 +114,8 @@ public final class GroupTypeSchemaFiles {
             isAccepted = settings.acceptsCodecShape(id);
             acceptAdvice = "start once with " + settings.acceptCodecShapeAdvice(id);
             try {
-                // Files that were left in a directory without a log describe no data.
+                // Ignore leftover schema files if the directory has no log, because the data that they describe is
+                // gone.
                 boolean hasData = file.directory().holdsAnyLog();
                 legacyShape = hasData ? shape.read() : null;
                 content = hasData ? file.read() : null;

@@ -29,8 +29,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A read-only view of a host's groups as stored in its data directory, with the catalogue as of the stored commit
- * index.
+ * A read-only view of the groups in a host's data directory. The list of groups (the catalogue) is rebuilt by replaying
+ * the root group's log up to its stored commit index.
  */
 public final class HostDirectoryReader {
     private final Path directory;
@@ -125,8 +125,8 @@ public final class HostDirectoryReader {
     }
 
     /**
-     * Returns the minimum version that the cluster requires of its hosts. Log entries that raise the minimum are taken
-     * into account even if they are not known to be committed.
+     * Returns the minimum version that the cluster requires of its hosts. The result includes any increase in the log,
+     * even if its entry is not known to be committed.
      */
     public CompatibilityVersion required() {
         return required;

@@ -19,7 +19,7 @@ final class NodeStartHistoryWriter {
     private final Path path;
 
     /**
-     * The current start history, or null if it could not be written or the directory is closed. Guarded by
+     * The history of this node's starts, as last written. Null if the write failed or this writer is closed. Guarded by
      * {@code this}.
      */
     private @Nullable NodeStartHistory starts;
@@ -60,8 +60,8 @@ final class NodeStartHistoryWriter {
             starts.write(disk, path);
         } catch (IOException e) {
             // Only log the failure. The write merely records that another member has accepted this start of the node.
-            // That fact is rarely needed: only if so many unaccepted starts follow that this start would drop out of
-            // the history.
+            // That record matters only in the rare case that many unaccepted starts follow, which would otherwise push
+            // this start out of the history.
             LOG.debug("{} cannot be written", path.resolve(NodeStartHistory.NAME), e);
         }
     }

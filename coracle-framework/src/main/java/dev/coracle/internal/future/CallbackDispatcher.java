@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CallbackDispatcher implements Executor {
     /**
-     * The minimum number of completed promises whose callbacks are run together in a {@link Burst}. A burst defers the
-     * work that the callbacks submit, and then submits it as one batch. A burst also needs a timer, so with fewer
-     * promises it would cause more thread wake-ups than it saves.
+     * The minimum number of completed promises for which the callbacks are run in a {@link Burst}. A burst collects the
+     * work that the callbacks submit, and submits it as one batch. With fewer promises, the burst's timer would cause
+     * more thread wake-ups than the batching saves.
      */
     private static final int LARGE_BATCH = 32;
 
@@ -43,8 +43,8 @@ public final class CallbackDispatcher implements Executor {
     private final AtomicReference<@Nullable RequestPromise<?>> newest = new AtomicReference<>();
 
     /**
-     * Whether promises may be pending with no task to process them, because no thread could be started. The next
-     * {@link #add} tries again to start one.
+     * Whether starting a thread to run the callbacks has failed, so that pending promises may be left unprocessed. The
+     * next call of {@link #add} tries again to start the thread.
      */
     private volatile boolean stranded;
 
@@ -75,8 +75,9 @@ public final class CallbackDispatcher implements Executor {
     }
 
     /**
-     * Sets the predicate that tells whether the current thread is inside the state machine's {@code apply} method.
-     * While the predicate is true, waiting for a request that needs the applier thread throws an exception.
+     * Sets the predicate that tells whether the current thread is inside the state machine's {@code apply} method. If
+     * such a thread waits for a request that only the applier thread can complete, it gets an exception instead of
+     * deadlocking.
      */
     public void forbidWaitsWhen(BooleanSupplier isInsideApply) {
         insideApply = isInsideApply;
@@ -157,7 +158,7 @@ public final class CallbackDispatcher implements Executor {
         }
     }
 
-    /** Runs an asynchronous stage for which the application has specified no executor. */
+    /** Runs the callback of an async method such as {@code thenApplyAsync}, if the application passed no executor. */
     @Override
     public void execute(Runnable stage) {
         if (!start(() -> runCallback(stage))) {

@@ -134,7 +134,7 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
         dispatcher.settle(this);
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // Returns null only if T is a nullable type.
+    @SuppressWarnings({"unchecked", "NullAway"}) // The result is null only if T is nullable.
     private T value() {
         return NULL.equals(outcome) ? null : (T) outcome;
     }
@@ -165,8 +165,8 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
     // ---- dependent stages
 
     /**
-     * Creates a dependent stage, which happens whenever a callback is added. If the outcome has been published,
-     * completes this future first, so that the callback runs immediately as it would on any completed future.
+     * Creates a dependent stage. {@code CompletableFuture} calls this method whenever a callback is added. If this
+     * promise already has an outcome, the future is completed first, so that the callback runs immediately.
      */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CopiedDirectoryDetector {
     /**
-     * The number of election timeouts for which a peer may keep reporting that another process runs with this member's
-     * data before this member stops. The delay avoids a false alarm after a restart, when the peer has not yet noticed
-     * that the previous process is dead.
+     * The grace period, in election timeouts, after a peer reports that another process is running with this member's
+     * data. If the peer still objects afterward, this member stops. The delay avoids a false alarm after a restart,
+     * when the peer has not yet noticed that the previous process is dead.
      */
     private static final int GRACE_ELECTION_TIMEOUTS = 30;
 
@@ -56,10 +56,9 @@ public final class CopiedDirectoryDetector {
     }
 
     /**
-     * The processes of one peer that this member has allowed to connect. Each {@code Run} stands for one process, from
-     * its start to its exit.
+     * The current and previous process of one peer, among those that this member has allowed to connect.
      *
-     * @param recorded the most recent process that presented a start ID, if any did
+     * @param recorded the peer's most recent process that sent a start ID in its handshake, if any did
      */
     private record Known(Run current, @Nullable Run previous, Run recorded) {}
 
@@ -109,8 +108,8 @@ public final class CopiedDirectoryDetector {
         List<Long> starts = caller.starts();
         Run run = new Run(starts.isEmpty() ? 0 : starts.get(starts.size() - 1), caller.address());
         Known peer = known.get(caller.node());
-        // Accept an unknown peer. Also accept a peer's previous process if it connects again. That process is evidently
-        // still running, so it is the original, and the newer process runs on the copy.
+        // Accept an unknown peer. Also accept a peer's previous process if it connects again. If that process is still
+        // running, it owns the original data directory, and the newer process must have been started on a copy.
         if (peer == null || run.is(peer.previous)) {
             known.put(caller.node(), new Known(run, null, run));
         } else if (!run.is(peer.current)) {
@@ -127,9 +126,9 @@ public final class CopiedDirectoryDetector {
                         MemberIds.nameOf(caller.node()) + " runs already, and answers at "
                                 + contacts.addressOf(caller.node()));
             }
-            // Normally, remember the peer's earlier process in case it connects again. Forget it if it had no start ID
-            // and had the same address as the caller. It must have exited, because the caller now listens at that
-            // address.
+            // Remember the peer's earlier process, in case it connects again. The exception is a process that had no
+            // start ID and the same address as the caller. That process must have exited, because the caller now
+            // listens at its address.
             Run previous = peer.current.start == 0 && peer.current.address.equals(run.address) ? null : peer.current;
             known.put(caller.node(), new Known(run, previous, run.start == 0 ? last : run));
         }
@@ -149,8 +148,8 @@ public final class CopiedDirectoryDetector {
 
     /**
      * Called when a peer has refused this member's connection because this member seems to run on a copied data
-     * directory. Stops this member immediately if the copy is outdated. For any other refusal code, checks again after
-     * a grace period.
+     * directory. If {@code code} is {@code COPY}, the directory is outdated, and this member stops immediately.
+     * Otherwise, it stops only if the peer still refuses it after a grace period.
      */
     public void refused(long peer, RefusalCode code, String text) {
         if (code == RefusalCode.COPY) {
@@ -181,8 +180,8 @@ public final class CopiedDirectoryDetector {
             return;
         }
         var unused = contacts.memberAt(address).thenAccept(responder -> {
-            // Check isObjecting again. The peer may have accepted this member's connection while the memberAt call was
-            // in flight.
+            // Check again that the peer still refuses this member. It may have accepted a connection while the memberAt
+            // call was in flight.
             if (isObjecting(peer) && responder == peer) {
                 stop(peer, text);
             } else if (isObjecting(peer)) {

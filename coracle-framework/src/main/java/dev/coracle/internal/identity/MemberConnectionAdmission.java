@@ -164,7 +164,8 @@ public final class MemberConnectionAdmission implements Admission {
     }
 
     /**
-     * Responds to a {@code PRESENCE} call, which tells a process with an empty directory that a cluster already exists.
+     * Responds to a {@code PRESENCE} call, with which a process that has an empty data directory asks whether a cluster
+     * already exists.
      */
     public void tellPresence(CallHandler.Responder responder) {
         ClusterIdentityFile file = directory.member();
@@ -180,9 +181,9 @@ public final class MemberConnectionAdmission implements Admission {
     }
 
     /**
-     * Responds to a node that asks this member to confirm its identity, which is its member ID together with its data
-     * directory. This member durably records the identity before confirming it. It therefore never confirms two
-     * different data directories for the same member ID.
+     * Responds to another node's request to confirm that node's identity: its member ID and the ID of its data
+     * directory. This member durably records the identity before confirming it, and so never confirms two different
+     * data directories for the same member ID.
      */
     public void confirm(RemoteMemberIdentity other, CallHandler.Responder responder) {
         ClusterIdentityFile file = directory.member();

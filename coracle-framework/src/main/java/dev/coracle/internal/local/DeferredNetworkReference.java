@@ -38,12 +38,13 @@ public final class DeferredNetworkReference implements Caller {
     public void setPeer(long peer, String address) {
         Network bound = network;
         if (bound == null) {
-            return; // A peer can call in before the method that binds the port has returned.
+            return; // A peer's request can arrive before the network has been set here.
         }
         try {
             bound.transport().setPeer(peer, address);
         } catch (IllegalArgumentException e) {
-            // Only warn: an invalid address in the log must not stop the members that apply the entry.
+            // Do not throw. The address may come from a log entry, and an exception would stop every member that
+            // applies the entry.
             LOG.warn("{} cannot be reached: {}", MemberIds.nameOf(peer), e.getMessage());
         }
     }

@@ -51,8 +51,10 @@ final class PeerStorageTypeTracker implements PeerDiskStateMachineLookup {
     }
 
     /**
-     * {@inheritDoc} This implementation waits for the voters' version reports only while there is a leader. Without a
-     * leader, a majority may not be running, and the reports might never arrive.
+     * {@inheritDoc}
+     *
+     * <p>Returns false while there is no leader. A majority of the voters may be down in that case, so their reports
+     * might never arrive.
      */
     @Override
     public boolean awaitsMajority() {

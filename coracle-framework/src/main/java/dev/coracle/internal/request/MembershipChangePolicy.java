@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * rules differ between Coracle's native protocol and the raft-rs protocol.
  */
 public interface MembershipChangePolicy {
-    /** Reserves an ID for a new member. This leader will not assign the ID to any other node. */
+    /** Reserves a member ID for a new member, so that this leader never assigns the same ID to another node. */
     void reserveId(LeaderTaskContext local, String address, long incarnation, long deadlineNanos, Reply<Long> reply);
 
     /**
@@ -60,8 +60,8 @@ public interface MembershipChangePolicy {
     }
 
     /**
-     * Returns whether voters have duties outside this group. If so, a voter must be demoted and
-     * {@linkplain #awaitRelease released} from those duties before it is removed.
+     * Returns whether voters have duties outside this group, such as hosting replicas. If so, a voter must be demoted,
+     * and must {@linkplain #awaitRelease hand over} those duties, before it is removed.
      */
     default boolean releasesVoters() {
         return false;
@@ -85,8 +85,8 @@ public interface MembershipChangePolicy {
     }
 
     /**
-     * Completes {@code reply} once nothing depends on the given non-voting members any longer, so that they may stop.
-     * Does not block.
+     * Completes {@code reply} once the given non-voting members have handed over their duties outside this group, such
+     * as hosting replicas. They may then stop. Does not block.
      */
     default void awaitRelease(LeaderTaskContext local, List<Long> ids, long deadlineNanos, Reply<VoidResult> reply) {
         reply.done(VoidResult.DONE);

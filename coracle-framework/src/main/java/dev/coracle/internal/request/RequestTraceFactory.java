@@ -59,7 +59,10 @@ public record RequestTraceFactory(@Nullable RequestObserver observer, String gro
         return start(kind, null);
     }
 
-    /** Starts a trace that names the class of the given request, if the request has such a name. */
+    /**
+     * Starts a trace for a request. If the request is a {@code DecidingStateMachine.Named}, the trace includes its
+     * class name.
+     */
     @Nullable
     Started start(RequestObserver.Kind kind, @Nullable Object request) {
         if (observer == null) {

@@ -11,10 +11,10 @@ import java.util.Optional;
 
 /**
  * The response to a {@link CallKind#RECOVER_GROUP} request, which recovers a group from one surviving replica. Hosts
- * that run release 4d560711 send only the {@code plan} component.
+ * that run the older release 4d560711 send only {@code plan}.
  *
  * @param lastTerm the term of the surviving replica's last entry
- * @param source the ID that identifies the group as the source of its events, or 0 if it has none
+ * @param source the ID that the group's events carry to identify their origin, or 0 if the group has none
  * @param commit the surviving replica's commit index
  */
 public record RecoverGroupResponse(GroupRecovery plan, long lastTerm, long source, long commit) {

@@ -9,8 +9,8 @@ import dev.coracle.node.transport.ByteBudget;
  */
 public interface GroupResourceBudgets {
     /**
-     * The memory budgets for effects. They are separate, so that exhausting one does not reduce the capacity of the
-     * others.
+     * The memory budgets for pending events and messages, for timers, and for idempotency keys. Exhausting one budget
+     * does not affect the others.
      */
     enum EffectBudget {
         BACKLOG,

@@ -100,7 +100,10 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     /** The objects that other modules have attached to a host's builder, by class. */
     public Map<Class<?>, Object> attachments = Map.of();
 
-    /** The random number from which a {@code DecidingStateMachine} counts its unique IDs. Set at each start. */
+    /**
+     * The first of the unique IDs that a {@code DecidingStateMachine} generates by counting up. Chosen at random on
+     * each start.
+     */
     public UUID firstUniqueId = new UUID(0, 0);
 
     /** Maps a {@code RaftBuilder} method name to the setting's name in error messages. */
@@ -137,8 +140,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public String clusterName = "default";
 
     /**
-     * The kind of application that the member runs; see {@link ApplicationKindCompatibility}. If the data directory records a more
-     * specific kind that includes the application's name, that kind replaces this value at startup.
+     * The kind of application that the member runs; see {@link ApplicationKindCompatibility}. If this value names no
+     * application but the data directory records a name, the recorded kind replaces this value at startup.
      */
     public String kind = ApplicationKindCompatibility.APPLICATION;
 
@@ -195,9 +198,9 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     public boolean requireData;
 
     /**
-     * The ID of an unrelated cluster to ignore, or 0 for none. If another cluster calls this address and expects one of
-     * its own members here, this member normally refuses to bootstrap or run its own cluster. Calls from the ignored
-     * cluster do not have that effect.
+     * The ID of an unrelated cluster to ignore, or 0 for none. Normally, this member refuses to bootstrap or run its
+     * own cluster if another cluster tries to reach one of its members at this address. Connections from the ignored
+     * cluster are exempt from that check.
      */
     public long ignoreCluster;
 
@@ -258,7 +261,7 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     }
 
     /** Creates the settings of a group type, which has no state machine yet. */
-    @SuppressWarnings("NullAway") // The machine field stays null here; forReplica() sets it in its copy.
+    @SuppressWarnings("NullAway") // The machine field stays null until forReplica() sets it in a copy.
     public MemberConfiguration(Codec<C> commands, Codec<R> results) {
         this.commands = commands;
         this.results = results;
@@ -482,8 +485,8 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     }
 
     /**
-     * Returns the address that other members use for this node. It is not the final address if the port is 0, which
-     * lets the system choose one.
+     * Returns the configured address at which other members reach this node. If its port is 0, the operating system
+     * chooses the actual port later.
      */
     public String ownAddress() {
         return advertiseAddress == null ? raftAddress : advertiseAddress;
@@ -500,8 +503,9 @@ public final class MemberConfiguration<C, R extends @Nullable Object, S extends 
     }
 
     /**
-     * Returns the setting and value that would accept the given schema ID. An entity type may need one ID for its records
-     * and another for its events, so for such a type the value also keeps the IDs that are already accepted.
+     * Returns the text that tells an operator how to set {@code acceptCodecShape} to accept the given schema ID. For an
+     * entity type, the suggested value also includes the IDs that are already accepted, because its records and its
+     * events may each need one.
      */
     public String acceptCodecShapeAdvice(String id) {
         boolean keepsOthers = acceptCodecShape != null && machine instanceof SchemaRecordingStateMachine;

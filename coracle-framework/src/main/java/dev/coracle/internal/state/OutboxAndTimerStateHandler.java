@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface OutboxAndTimerStateHandler<C, R extends @Nullable Object> {
     /**
-     * The callbacks through which an {@code OutboxAndTimerStateHandler} runs application code, namely commands and the handlers
-     * for returned messages. An implementation refuses log entries that an operator has chosen to skip. It also records
-     * any exception that the application code throws.
+     * The callbacks through which an {@code OutboxAndTimerStateHandler} runs application code: commands, and the
+     * handlers for messages that were returned to their sender. The callbacks must refuse log entries that an operator
+     * has chosen to skip, and record any exception that the application code throws.
      */
     interface Commands<R extends @Nullable Object> {
         /** Applies a command, or throws a {@code CommandRefusedException} if it is refused or skipped. */

@@ -18,8 +18,8 @@ public final class RunningCommandTracker {
     public record Failed(long index, @Nullable Class<?> type, Throwable thrown) {}
 
     /**
-     * The thread that is running a command, or null. Not volatile, because a thread only compares the field with
-     * itself, and always sees its own writes.
+     * The thread that is running a command, or null. The field need not be volatile. A thread only checks whether it is
+     * the one stored here, and a thread always sees its own writes.
      */
     private @Nullable Thread applying;
 
@@ -34,8 +34,8 @@ public final class RunningCommandTracker {
     private @Nullable ThreadLocal<RunningCommandTracker> lastUsed;
 
     /**
-     * Sets a thread-local variable in which an applier thread stores this tracker whenever it starts one of this
-     * group's commands. This shows which group a thread is working for when groups share threads. Must be called before
+     * Supplies a thread-local variable that this tracker sets to itself whenever one of its group's commands starts.
+     * When several groups share threads, the variable shows which group a thread is working for. Must be called before
      * the node starts.
      */
     public void noteIn(ThreadLocal<RunningCommandTracker> shared) {
@@ -58,8 +58,8 @@ public final class RunningCommandTracker {
     }
 
     /**
-     * Returns whether the applier thread is running code that was passed to {@link #asApply}, as opposed to a command
-     * from the log.
+     * Returns whether the applier thread is running code through {@link #asApply}. The leader does so to execute
+     * commands that are not in the log.
      */
     boolean isDeciding() {
         return deciding;

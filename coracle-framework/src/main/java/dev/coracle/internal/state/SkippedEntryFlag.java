@@ -8,10 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the flag that marks a log entry whose command an operator has chosen to skip. The flag is one byte
- * in the entry's context, after the timestamp if there is one.
+ * in the entry's context field, after the timestamp if there is one.
  *
- * <p>Because the flag is part of the entry, it reaches backups, and members that were never configured to skip the
- * entry. Only Coracle's native protocol uses the flag. Releases up to 4d560711 preserve the flag but ignore it.
+ * <p>The flag is part of the entry, so backups contain it, and so do the logs of members that were never configured to
+ * skip the entry. Only Coracle's native protocol uses the flag. Older releases, up to 4d560711, preserve the flag but
+ * ignore it.
  */
 public final class SkippedEntryFlag {
     private static final byte FLAG = 'S';
@@ -22,7 +23,10 @@ public final class SkippedEntryFlag {
         return context != null && context.length > placeIn(context) && context[placeIn(context)] == FLAG;
     }
 
-    /** Returns a copy of the entry with the skip flag, or the entry itself if it cannot hold a command. */
+    /**
+     * Returns a copy of the entry with the skip flag set. An empty entry or a configuration change is returned
+     * unchanged.
+     */
     public static Entry addTo(Entry entry) {
         if (entry.type() != EntryType.NORMAL || entry.isEmpty()) {
             return entry;

@@ -37,7 +37,7 @@ public record SnapshotHeader(
     /** The number of bytes that the magic number and the format version occupy at the start of a snapshot. */
     public static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
-    /** The number of sections in every header version except 1. */
+    /** The number of length-prefixed sections in a snapshot header of version 2 or later. */
     public static final int SECTIONS = 3;
 
     /** The magic number that starts a snapshot, which is "CoraSnap" in ASCII. */
@@ -75,8 +75,8 @@ public record SnapshotHeader(
     }
 
     /**
-     * Returns whether a checkpoint's snapshot has a section with the group's events, messages and timers. The argument
-     * is the first {@link #PREFIX_BYTES} bytes of the snapshot.
+     * Returns whether a snapshot has a section with the group's events, messages and timers. The snapshot must be a
+     * checkpoint of a disk-based state machine. The argument is its first {@link #PREFIX_BYTES} bytes.
      */
     public static boolean hasEffects(byte[] prefix) {
         return ByteBuffer.wrap(prefix).getInt(Long.BYTES) >= EFFECTS_VERSION;

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 public final class MemberEventCounters {
     private static final RaftException.Kind[] KINDS = RaftException.Kind.values();
 
-    // Used by the loop thread only.
+    // Used only by the node's event loop.
     private RoleName role = RoleName.FOLLOWER;
     private long elections;
     private long leaderChanges;
@@ -52,7 +52,7 @@ public final class MemberEventCounters {
         failedReads.incrementAndGet();
     }
 
-    /** Combines the counters with the node's status. Called on the loop thread. */
+    /** Builds a {@code MemberActivity} from these counters and the node's status. Called on the node's event loop. */
     MemberActivity activity(NodeStatus status, String unreadyReason) {
         Map<RaftException.Kind, Long> failed = new EnumMap<>(RaftException.Kind.class);
         for (RaftException.Kind kind : KINDS) {

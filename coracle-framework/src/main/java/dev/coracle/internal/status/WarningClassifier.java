@@ -26,7 +26,7 @@ public final class WarningClassifier {
         return Phrase.NO_LEADER.begins(unreadyReason);
     }
 
-    /** Returns whether a host is unready only because of its groups. */
+    /** Returns whether a host is unready only because it is waiting for a group's replica. */
     static boolean waitsForReplica(String unreadyReason) {
         return Phrase.REPLICA.begins(unreadyReason);
     }
@@ -37,9 +37,9 @@ public final class WarningClassifier {
     }
 
     /**
-     * Rewords a replica's warning so that it can be included in the status of the replica's host. Status pages detect a
-     * hang by searching warnings for a certain phrase. If that phrase were left unchanged, they would report that the
-     * whole host hangs.
+     * Rewords a replica's warning for inclusion in its host's status. Status pages search warnings for the words of
+     * {@code Phrase.HANGS}. This method replaces those words, so that one hanging replica is not reported as a hanging
+     * host.
      */
     public static String ofReplica(String text) {
         return text.replace(Phrase.HANGS.words(), Phrase.REPLICA_HANGS.words());

@@ -28,8 +28,8 @@ public final class ReloadableCredentials {
     private X509ExtendedKeyManager keys;
 
     /**
-     * The most recently loaded keys. If their certificate is not yet valid or has expired, the previous keys stay in
-     * use for as long as those are valid.
+     * The most recently loaded keys. They may not be in use: while their certificate is outside its validity period and
+     * the previous certificate is still valid, the previous keys are used instead.
      */
     private X509ExtendedKeyManager offeredKeys;
 
@@ -66,8 +66,8 @@ public final class ReloadableCredentials {
     }
 
     /**
-     * Returns the gRPC credentials for outgoing connections. If {@code roles} is true, the credentials reject a server
-     * whose certificate was signed with the certificate of a member or a client.
+     * Returns the gRPC credentials for outgoing connections. If {@code roles} is true, they reject a server whose
+     * certificate was issued by a member's or client's certificate instead of by an authority.
      */
     public ChannelCredentials channel(boolean roles) {
         return TlsChannelCredentials.newBuilder()

@@ -52,8 +52,9 @@ public final class HostPools implements AutoCloseable {
          */
         RESERVED(2, 64),
         /**
-         * The pool that runs codecs and command validation for Raft groups that have a dedicated apply thread. It is
-         * separate so that this work neither waits for other groups' state machines nor delays timers.
+         * The pool that runs codecs and command validation for Raft groups that have a dedicated apply thread. In
+         * {@code APPLY}, this work could wait for other groups' state machines. In {@code RESERVED}, it could delay
+         * timers.
          */
         CODEC(2, MAX_THREADS),
 

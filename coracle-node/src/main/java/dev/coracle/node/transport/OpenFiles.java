@@ -5,7 +5,7 @@ import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Counts the free file descriptors of this process, which sockets share with the log's files. */
+/** Counts how many more file descriptors this process may open. Sockets and log files count against the same limit. */
 public final class OpenFiles {
     private OpenFiles() {}
 
@@ -25,7 +25,8 @@ public final class OpenFiles {
             }
             return Integer.MAX_VALUE;
         } catch (LinkageError | InternalError | RuntimeException e) {
-            // The module jdk.management is missing, or the JDK cannot read this container's control groups.
+            // The count is unknown: the module jdk.management is missing, or the JDK cannot read this container's
+            // cgroups.
             return Integer.MAX_VALUE;
         }
     }

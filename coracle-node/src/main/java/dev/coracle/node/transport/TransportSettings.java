@@ -33,11 +33,11 @@ public abstract class TransportSettings implements Cloneable {
     public long clusterId;
 
     /** The address on which the transport listens. */
-    @SuppressWarnings("NullAway.Init") // The transport's builder sets this field.
+    @SuppressWarnings("NullAway.Init") // Set by the transport's builder before use.
     public HostPort listenAddress;
 
     /** The store from which outgoing snapshots are read, and to which incoming ones are written. */
-    @SuppressWarnings("NullAway.Init") // check() throws if the builder has not set this field.
+    @SuppressWarnings("NullAway.Init") // Set by the builder; check() throws if it is null.
     public SnapshotStore snapshots;
 
     /** The maximum size of a frame, the unit in which messages are sent. */
@@ -107,7 +107,7 @@ public abstract class TransportSettings implements Cloneable {
         require(id != 0, "id", id, "must not be 0, which means no node");
     }
 
-    /** Returns a copy of the same class, which later changes of the builder do not affect. */
+    /** Returns a copy of these settings, so that later changes to the builder do not affect the transport. */
     public final TransportSettings copy() {
         try {
             return (TransportSettings) clone();

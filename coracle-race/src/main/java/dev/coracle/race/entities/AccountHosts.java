@@ -62,8 +62,8 @@ final class AccountHosts implements AutoCloseable {
     }
 
     /**
-     * Wraps a load so that these hosts are suspended while it is not being measured. Their compactions and JIT
-     * compilers then cannot slow down the other load.
+     * Wraps a benchmark load so that these hosts are suspended between its measurements. Their compactions and JIT
+     * compilation then cannot slow down the system that they are compared with.
      */
     Side pausedBetween(Side side) {
         return time -> {
@@ -95,7 +95,7 @@ final class AccountHosts implements AutoCloseable {
         await(AccountHost.Figure.EVENTS, events -> events >= count, "fewer than " + count + " events were published");
     }
 
-    /** Waits until every replica has applied the commands that all tasks have returned. */
+    /** Waits until all tasks have finished, and every replica has applied the commands that the tasks returned. */
     void awaitTasks() throws IOException, InterruptedException, TrialException {
         await(AccountHost.Figure.TASKS_AND_TIMERS, pending -> pending == 0, "some tasks have not completed");
     }

@@ -122,8 +122,9 @@ final class GroupsRace {
                     List.of("its file descriptors, without the JVM's and the jars"),
                     List.of(String.valueOf(hosts.most(Verb.DESCRIPTORS))));
             table.add(List.of("all three idle, % of a core"), List.of(text("%.1f", idlePercent(hosts))));
-            // Measure the heap after the idle CPU usage. Measuring the heap forces a garbage collection, which shrinks
-            // the heap. The collector would then run constantly, and distort the CPU measurement.
+            // Measure the heap only after measuring the idle CPU usage. The heap measurement forces a garbage
+            // collection, which shrinks the heap. With a small heap, the collector runs constantly, which would inflate
+            // the CPU usage.
             table.add(List.of("its heap in MiB"), List.of(String.valueOf(hosts.most(Verb.HEAP) >> 20)));
 
             double[] failovers = new double[turns];

@@ -43,8 +43,8 @@ final class InteractionScript implements ScriptLanguage {
         } catch (CommandException e) {
             error = e.text();
             if (log.isSilent()) {
-                // Logging is off, so only the error may be printed. Discard any output that the command has produced by
-                // temporarily using another log level.
+                // The log level is NONE, so print only the error. The command may have raised the level temporarily, so
+                // discard anything that it logged.
                 log.take();
             }
         }

@@ -6,7 +6,10 @@ import dev.coracle.raft.Describe;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Parses script arguments exactly as Go does, because Go's error messages appear in some expected outputs. */
+/**
+ * Parses script arguments with the same rules and error messages as Go, because the expected output of some scripts
+ * contains those messages.
+ */
 final class Scan {
     private Scan() {}
 
@@ -66,7 +69,7 @@ final class Scan {
         }
     }
 
-    /** Parses a boolean. Invalid input fails only the command. */
+    /** Parses a boolean. Invalid input fails one script command, not the whole script. */
     static boolean parseTruth(String text) throws CommandException {
         return switch (text) {
             case "1", "t", "T", "true", "TRUE", "True" -> true;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <V> the type of the elements
  */
-@SuppressWarnings("NullAway") // NullAway misses that the output type is nullable.
+@SuppressWarnings("NullAway") // NullAway ignores the nullable type argument.
 public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.Input<V>, @Nullable List<V>> {
     /** An operation on a list. */
     public sealed interface Input<V> {}

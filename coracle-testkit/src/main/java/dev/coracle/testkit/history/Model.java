@@ -76,9 +76,9 @@ public interface Model<S extends @Nullable Object, I, O extends @Nullable Object
     }
 
     /**
-     * Tells whether the operation {@code input} can change some other state into {@code state}. For example, a write of
-     * 5 can produce only the state 5. This hint speeds up the linearizability check, and returning true is always
-     * correct. The checker passes only states that {@link #onlyIn} has returned.
+     * Tells whether the operation {@code input} can result in {@code state} when it is applied to a different state.
+     * For example, a write of 5 can result only in the state 5. This hint speeds up the linearizability check, and
+     * returning true is always correct. {@code state} is always one that {@link #onlyIn} has returned.
      */
     default boolean mayMake(I input, S state) {
         return true;

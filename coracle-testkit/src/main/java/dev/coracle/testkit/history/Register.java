@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <V> the type of the register's value
  */
-@SuppressWarnings("NullAway") // NullAway does not track null through type arguments.
+@SuppressWarnings("NullAway") // NullAway ignores the nullable type arguments.
 public final class Register<V> implements Model<@Nullable V, Register.Input<V>, @Nullable Object> {
     /** An operation on a register. */
     public sealed interface Input<V> {}

@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All connections to one peer: two outgoing streams that the peer requested, two incoming streams that this node
- * requested, and POSTs for messages that have no stream.
+ * All connections to one peer. The peer opens two streams on which this node sends, and this node opens two on which it
+ * receives. While no stream is open, messages are sent as POST requests.
  *
- * <p>The node's event loop collects messages and hands them over at each flush. Everything else runs on the network
- * event loop.
+ * <p>The node's event loop collects outgoing messages, and passes them to the network event loop at each flush.
+ * Everything else runs on the network event loop.
  */
 final class Link {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
@@ -120,7 +120,10 @@ final class Link {
         }
     }
 
-    /** Records that the backlog has drained, so that the next lost message is reported again. */
+    /**
+     * Records that the send queue has drained. Only the first dropped message of an outage is reported, and this call
+     * ends the outage.
+     */
     void caughtUp() {
         backlog.caughtUp();
     }
@@ -261,7 +264,10 @@ final class Link {
         }
     }
 
-    /** Records that the peer accepted a stream, so that its next refusal is reported again. */
+    /**
+     * Records that the peer accepted a stream. The peer's next refusal is then reported even if it equals the previous
+     * one.
+     */
     void accepted() {
         lastRefusal = null;
     }

@@ -57,8 +57,8 @@ final class Prober {
 
     private final class Probe extends ClientConnection {
         /**
-         * The timer that ends this probe and starts the next one. The timer also serves as a clock: the round-trip time
-         * is the amount by which its remaining delay has decreased between the request and the response.
+         * The timer that ends this probe and starts the next one. It also measures the round-trip time: its remaining
+         * delay is read when the request is sent, and again when the response arrives.
          */
         private final ScheduledFuture<?> nextProbe;
 

@@ -6,7 +6,7 @@ import dev.coracle.codec.EtcdCodec;
 enum StreamType {
     /** The stream for append messages, which uses a compact frame format. */
     APPENDS("msgapp"),
-    /** The stream that can carry any message. */
+    /** The stream for Raft messages of any type. */
     MESSAGES("message");
 
     /** The URL path segment that identifies this stream type in the HTTP request that opens a stream. */

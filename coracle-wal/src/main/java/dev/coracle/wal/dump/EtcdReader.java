@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class EtcdReader implements Closeable {
     /**
-     * The names that Go's scanner accepts for {@code %016x-%016x.wal}, which may have fewer digits and trailing
-     * characters.
+     * Matches the segment names that etcd accepts. etcd parses them with the Go format {@code %016x-%016x.wal}, which
+     * also allows fewer digits, and extra characters at the end.
      */
     private static final Pattern NAME = Pattern.compile(
             "[\\h\\x0b\\f\\r\\x85]*(\\p{XDigit}{1,16})-[\\h\\x0b\\f\\r\\x85]*(\\p{XDigit}{1,16})\\.wal");
@@ -50,7 +50,10 @@ final class EtcdReader implements Closeable {
     record Result(
             byte[] metadata, HardState state, @Nullable String error, long entries) {}
 
-    /** A log entry that has not been overwritten. Its data is the range [from, to) of {@code bytes}. */
+    /**
+     * A log entry that no later record overwrites. Its data is in {@code bytes}, from offset {@code from} (inclusive)
+     * to {@code to} (exclusive).
+     */
     record Found(long index, long term, int type, DumpBytes bytes, long from, long to) {}
 
     /** Receives the log's entries in order. */
@@ -134,7 +137,8 @@ final class EtcdReader implements Closeable {
                 throw e;
             }
             if (e.kind() == EtcdReaderException.Kind.ERROR) {
-                // For this one error, etcd returns the hard state read so far, apparently by oversight.
+                // With the OUT_OF_RANGE error only, etcd returns the hard state read so far, apparently by oversight.
+                // Do the same.
                 return failed(e.text(), e.text().equals(OUT_OF_RANGE) ? state : HardState.EMPTY);
             }
         }
@@ -309,7 +313,10 @@ final class EtcdReader implements Closeable {
         return new DumpProtobuf(decoder.bytes(), message, decoder.dataFrom(), decoder.dataTo());
     }
 
-    /** Creates the exception that stands for etcd's panic when a record has a valid checksum but cannot be decoded. */
+    /**
+     * Creates the exception for a record that has a valid checksum but cannot be decoded. etcd would panic on such a
+     * record.
+     */
     private static EtcdReaderException panic(EtcdReaderException cause) {
         return EtcdReaderException.panic("unmarshal should never fail (" + cause.text() + ")");
     }

@@ -38,9 +38,8 @@ final class GroupReader {
                     // their file.
                     return List.of();
                 }
-                // Mark the group as failed only if the error is permanent, and no snapshot covers the unreadable entry.
-                // If a snapshot covers the entry, the group can continue, because a leader can send that snapshot to
-                // followers instead.
+                // Mark the group as failed only if the error is permanent and no snapshot covers the unreadable entry.
+                // An entry that a snapshot covers is dispensable, because followers can be sent the snapshot instead.
                 if (!e.isTemporary() && page.next() > group.coveredIndex()) {
                     group.setFailure(e);
                 }
@@ -87,8 +86,8 @@ final class GroupReader {
     }
 
     /**
-     * Returns the newest committed snapshot that can be opened. Falling back to an older one is safe, because the log
-     * still continues from it.
+     * Returns the newest committed snapshot that can be opened. Skipping a damaged snapshot is safe, because the log
+     * still has the entries that follow the older snapshots.
      */
     private SnapshotMetadata newestSnapshot(GroupImage image) throws GroupStorageException {
         Exception problem = null;

@@ -11,8 +11,9 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes graphs of {@link ValueType}s. The format extends that of {@code Codec.Shaped.shape}, so this class
- * also reads the schemas of earlier releases: a version byte, a CRC-32C of the remaining bytes, and a {@link Graph}.
+ * Encodes and decodes graphs of {@link ValueType}s. The format is a version byte, a CRC-32C of the remaining bytes, and
+ * a {@link Graph}. It extends the format of {@code Codec.Shaped.shape}, so this class can also read the schemas that
+ * earlier releases wrote.
  */
 public final class SchemaSerializer {
     private static final Codec<Graph> CODEC = Codec.records(Graph.class);
@@ -30,12 +31,12 @@ public final class SchemaSerializer {
 
     private SchemaSerializer() {}
 
-    /** Encodes a type together with the application's declarations. */
+    /** Encodes a type, including its declared schema changes, such as renamed or dropped fields. */
     static byte[] encode(ValueType type) {
         return encode(type, true);
     }
 
-    /** Encodes a type as {@code Codec.Shaped.shape} would. */
+    /** Encodes a type without its declared schema changes. */
     static byte[] encodeShape(ValueType type) {
         return encode(type, false);
     }
@@ -69,7 +70,10 @@ public final class SchemaSerializer {
         return indexes;
     }
 
-    /** Also rejects the graphs that no Java type has, and that would overflow the stack of a conversion. */
+    /**
+     * Numbers the types that are reachable from {@code type}. Throws if they are nested too deeply, because converting
+     * their values would overflow the stack.
+     */
     private static void addIndexes(ValueType type, Map<ValueType, Integer> indexes, List<ValueType> path) {
         int repeated = path.indexOf(type);
         if (path.size() > MAX_DEPTH

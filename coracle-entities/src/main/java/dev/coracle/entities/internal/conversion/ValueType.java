@@ -19,10 +19,11 @@ public final class ValueType {
     public static final String OPTIONAL = "Optional";
 
     /**
-     * A record's field, a permitted type of a sealed interface, an enum constant, or a container's element type. The
-     * type of a constant is its enum.
+     * A record's field, a permitted type of a sealed interface, an enum constant, or a container's element type. For an
+     * enum constant, {@code type} is the enum.
      *
-     * @param isRemoved whether a release before level 9 saw the application remove this field
+     * @param isRemoved whether the application removed this field while it ran on a Coracle release before format level
+     *     9
      */
     public record Field(String name, ValueType type, List<String> formerNames, boolean isRemoved) {
         public Field(String name, ValueType type) {
@@ -35,7 +36,10 @@ public final class ValueType {
         }
     }
 
-    /** The encoding, which is equal for types that can read each other's bytes, such as {@code int} and {@code long}. */
+    /**
+     * The name of this type's binary encoding. Types that can read each other's bytes, such as {@code int} and
+     * {@code long}, have the same value here.
+     */
     public final String kind;
 
     /** The simple name of the Java type. */
@@ -46,7 +50,10 @@ public final class ValueType {
     /** The names of former fields whose data the application drops. */
     final List<String> droppedFields = new ArrayList<>();
 
-    /** The {@linkplain #signature signatures} of the former types from which the application migrates to this type. */
+    /**
+     * The older types whose stored values the application converts to this type. Each is identified by its
+     * {@linkplain #signature field names and types}.
+     */
     final List<List<String>> migratedFrom = new ArrayList<>();
 
     public ValueType(String kind, String name) {
@@ -54,7 +61,7 @@ public final class ValueType {
         this.name = name;
     }
 
-    /** Returns a sealed interface that permits only one of this interface's types. */
+    /** Returns a copy of this sealed interface type whose only permitted subtype is {@code permitted}. */
     public ValueType permitting(Field permitted) {
         ValueType single = new ValueType(kind, "");
         single.fields.add(permitted);
@@ -80,7 +87,10 @@ public final class ValueType {
                 .toList();
     }
 
-    /** Returns true for a sealed interface or an enum, whose values name one of the fields. */
+    /**
+     * Returns true if this type is a sealed interface or an enum. Its {@code fields} then list the subtypes or
+     * constants.
+     */
     public boolean isChoice() {
         return kind.equals(SEALED) || kind.equals(ENUM);
     }
@@ -89,7 +99,10 @@ public final class ValueType {
         return !isScalar() && !isChoice() && !kind.equals(RECORD);
     }
 
-    /** Returns true for a type whose values have no parts. That includes {@code byte[]}, which has an element type. */
+    /**
+     * Returns true if this type is not a record, sealed interface, enum or container. {@code byte[]} counts as a
+     * scalar.
+     */
     public boolean isScalar() {
         return kind.equals("byte[]") || (fields.isEmpty() && !isChoice() && !kind.equals(RECORD));
     }
@@ -141,8 +154,9 @@ public final class ValueType {
     }
 
     /**
-     * Returns a type that describes the untagged values of both this type and a newer or older one. The result has the
-     * other type's names, the wider of two numbers, and the fields that only one of the types has.
+     * Merges this type with a newer or older version of it. The result describes the values that either version stored
+     * without a schema tag. It uses the names from {@code other} and the wider of any two numeric types, and has the
+     * fields of both versions.
      */
     public ValueType extendedBy(ValueType other) {
         return extendedBy(other, new HashMap<>());

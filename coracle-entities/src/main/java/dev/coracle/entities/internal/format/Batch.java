@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
 public record Batch(
         long basis, ShardCountersAndCursors progress, List<Write> writes, List<Emit> events, List<Send> messages)
         implements ShardRequest {
-    /** The maximum size that one command may add to a batch. */
+    /** The maximum number of bytes that the results of one command may add to a batch. */
     public static final int MAX_COMMAND_BYTES = 1 << 20;
 
     /** The size in bytes at which the leader stops adding commands to a batch. */
     public static final int FULL_BYTES = 512 << 10;
 
     /**
-     * The maximum size of a batch in bytes. It allows for a full batch, plus one more command of the maximum size, plus
-     * the internal rows written for that command.
+     * The maximum size of a batch in bytes. It exceeds {@code FULL_BYTES} by enough for the results of one last command
+     * of the maximum size, including the internal rows written for that command.
      */
     public static final int MAX_BYTES = 2 << 20;
 

@@ -6,42 +6,54 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * An administrative request that freezes, exports or imports a shard. Each request is safe to retry. A {@code version} is
- * the {@link Status#version} that the caller expects the leader to have.
+ * An administrative request that freezes (pauses writes to), exports or imports a shard. Each request is safe to retry.
+ * If a request has a {@code version} field, it holds the {@link Status#version} that the caller expects the leader to
+ * have.
  */
 public sealed interface ExportImportRequest extends ShardRequest {
     /** A request for the shard's {@link Status}. */
     record ReadStatus() implements ExportImportRequest {}
 
-    /** A request to replace the shard's fence if it has the expected value. The response is empty. */
+    /**
+     * A request to set the shard's freeze and import status to {@code next} if it currently equals {@code expected}.
+     * The response is empty.
+     */
     record SetFence(ShardFence expected, ShardFence next) implements ExportImportRequest {
         public SetFence {
             Objects.requireNonNull(next, "next");
         }
     }
 
-    /** A request for the items from a cursor on. The response is a {@link Step}. */
+    /** A request for the next page of a shard's export, starting at {@code cursor}. The response is a {@link Step}. */
     record ExportPage(long version, byte[] cursor) implements ExportImportRequest {}
 
-    /** A request for the first items of one entity. The response is a {@link Step}. */
+    /**
+     * A request for the first page of one entity's exported data, such as its state and rows. The response is a
+     * {@link Step}.
+     */
     record ShowEntity(long version, String key) implements ExportImportRequest {}
 
-    /** A request to delete some of the rows that an interrupted import has left. The response is a {@link Step}. */
+    /**
+     * A request to delete the next chunk of the rows that an interrupted import has written. The response is a
+     * {@link Step}.
+     */
     record ClearImport(long runId, byte[] cursor) implements ExportImportRequest {}
 
     /**
-     * A request to store as many of the items as fit into one batch. The response is a {@link Step}.
+     * A request to import lines of an export file. The shard stores as many of them as fit into one log entry. The
+     * response is a {@link Step}.
      *
-     * @param first the number of items that precede these items in the shard's part of the file
+     * @param first the number of lines for this shard that come before {@code items} in the file
      * @param items encoded {@link ExportLine.Item}s
      */
     record ImportItems(long version, long runId, long first, List<byte[]> items) implements ExportImportRequest {}
 
     /**
-     * The properties of a shard that a freeze, an export or an import depends on.
+     * The information about a shard that is needed to freeze, export or import it.
      *
-     * @param version the ID of the leader's version of the application's types
-     * @param schemas the schemas of that version by role, with the current names of tables
+     * @param version a hash that identifies the application's schemas on the leader
+     * @param schemas the leader's schemas, keyed by the kind of value that each describes, such as "state". Tables
+     *     appear under their current names
      * @param paused the paused command classes
      */
     record Status(
@@ -58,7 +70,8 @@ public sealed interface ExportImportRequest extends ShardRequest {
     /**
      * The outcome of one step of an export or import.
      *
-     * @param items encoded {@link ExportLine.Item}s, each with the key by which the shards' items are merged
+     * @param items the exported {@link ExportLine.Item}s in encoded form, each with a sort key for merging the output
+     *     of all shards
      * @param cursor the cursor of the next request, or an empty array after the last step
      * @param stored the number of items that the shard has imported
      * @param failure why the next item cannot be imported, or the empty string

@@ -5,13 +5,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The row that lists the schemas with which a shard's values were written. Each schema itself has a row of its own.
+ * The stored list of the schemas with which a shard's values were written. The schemas themselves are stored in
+ * separate rows. A version ID is a hash of all the schemas of an entity type.
  *
- * @param current the ID of the version of the application's types that led the shard last, or 0 if there is none
- * @param isTagged whether leaders write values with {@linkplain SchemaTaggedValue tags}
- * @param versions the IDs of all versions that have led the shard, in the order in which they first did
+ * @param current the version ID of the shard's most recent leader, or 0 if there is none
+ * @param isTagged whether leaders prefix values with {@linkplain SchemaTaggedValue schema tags}
+ * @param versions the version IDs of all the shard's leaders so far, in order of first appearance
  * @param retiredVersions the IDs of the versions whose values a migration has rewritten
- * @param tables maps each name that a table has ever had to the name in the keys of that table's rows
+ * @param tables maps each current or former table name to the name that is stored in the keys of that table's rows
  */
 public record SchemaHistory(
         long current,
@@ -23,7 +24,8 @@ public record SchemaHistory(
     public static final Codec<SchemaHistory> CODEC = Codec.records(SchemaHistory.class);
     public static final SchemaHistory NONE = new SchemaHistory(0, false, List.of(), List.of(), List.of(), Map.of());
 
-    // The roles of values. All except the first are followed by the name of a class, table or task type.
+    // A role says what a value is used for. Except for STATE, these constants are prefixes, to which the name of a
+    // class, table or task type is appended.
     public static final String STATE = "state";
     public static final String REQUEST = "request ";
     public static final String RESULT = "result of ";
@@ -32,12 +34,14 @@ public record SchemaHistory(
     public static final String TASK = "task ";
 
     /**
-     * One schema of one role.
+     * A schema for one kind of value (role), such as the state.
      *
-     * @param isUntagged whether this is the role's schema for values without a tag. Each role has at most one
+     * @param isUntagged whether values without a schema tag are read with this schema. True for at most one entry per
+     *     role
      * @param isLive whether stored values may have this schema, so that a new version must be able to read the schema
-     * @param declarations the types and fields for which the current version needs a declaration to read the schema
-     * @param unknownFields the fields that the current version does not have, because that version is a rollback
+     * @param declarations the types and fields whose changes the application must declare in order to read this schema
+     * @param unknownFields the fields that the running application lacks, because it was rolled back to an older
+     *     version
      */
     public record Entry(
             String role,
@@ -50,7 +54,7 @@ public record SchemaHistory(
             this(role, schemaId, isUntagged, isLive, List.of(), List.of());
         }
 
-        /** Returns a copy of this entry for a schema that no stored value has. */
+        /** Returns a copy of this entry that records that no stored value uses the schema any longer. */
         public Entry retired() {
             return new Entry(role, schemaId, isUntagged, false);
         }

@@ -7,7 +7,7 @@ import java.util.Objects;
 /**
  * The row that holds an entity shard's metadata. Every log entry updates this row.
  *
- * @param basis the log index of the last batch of command results that the shard applied rather than rejected
+ * @param basis the log index of the last applied {@code Batch} of command results. Rejected batches do not count
  * @param receivedIndex the log index of the last received message
  * @param receivedBytes the total size of all messages ever received
  * @param received the number of messages ever received
@@ -20,9 +20,9 @@ public record ShardMetadata(
     /**
      * Returns the total size in bytes of the messages in the inbox. This size determines the backpressure on senders.
      *
-     * <p>Messages that are blocked behind a failed message must not cause backpressure, so they are excluded. The byte
-     * counters exclude at most {@code ShardCountersAndCursors.LINE_PREFIX} blocked messages per entity. If more are blocked, the size
-     * is estimated from the average message size.
+     * <p>Messages that are blocked behind a failed message must not cause backpressure, so they are not counted. The
+     * shard tracks the sizes of at most {@code ShardCountersAndCursors.LINE_PREFIX} blocked messages per entity. If
+     * more are blocked, the result is an estimate based on the average message size.
      */
     public long inboxBytes() {
         long bytes = receivedBytes - progress.takenBytes();

@@ -27,12 +27,14 @@ public sealed interface ShardRequest
     Codec<ShardRequest> CODEC = Codec.records(ShardRequest.class);
 
     /**
-     * A request that identifies the schema with which the caller will decode the response. A command or query in the
-     * request has an inline {@linkplain SchemaTaggedValue tag}. Releases before level 9 neither send nor accept that form, and
-     * use a {@link #schema} of 0 and no tag instead.
+     * A request that identifies the schema with which the caller will decode the response. Any command or query in the
+     * request carries its own schema in a {@linkplain SchemaTaggedValue tag}. Releases before format level 9 support
+     * neither feature, so requests from or to them have no tag and a {@link #schema} of 0.
      */
     interface Versioned extends DecidingStateMachine.Downgradable<ShardRequest> {
-        /** Returns the checksum by which releases before level 9 identify the response's schema. */
+        /**
+         * Returns a checksum of the response's schema. Releases before format level 9 use it instead of a schema ID.
+         */
         int shape();
 
         /** Returns the ID of the response's schema. */
@@ -93,7 +95,9 @@ public sealed interface ShardRequest
         }
     }
 
-    /** A request for a page of entity states. The response is a {@link ShardRowPage}. */
+    /**
+     * A request to list the states of the shard's entities, one page at a time. The response is a {@link ShardRowPage}.
+     */
     record ListStates(String after, int limit, int shape, long schema) implements ShardRequest, Versioned {
         public ListStates {
             EntityStringValidator.checkKey("after", after, 0);
@@ -152,6 +156,9 @@ public sealed interface ShardRequest
         public static final Codec<List<String>> CLASSES = Codec.list(Codec.utf8());
     }
 
-    /** A request for the next step of a migration. The response is a {@link MigrationProgress}. */
+    /**
+     * A request to rewrite the next chunk of stored values in the current schemas. The response is a
+     * {@link MigrationProgress}.
+     */
     record Migrate() implements ShardRequest {}
 }

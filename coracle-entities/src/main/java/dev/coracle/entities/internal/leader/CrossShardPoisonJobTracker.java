@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
  */
 public final class CrossShardPoisonJobTracker {
     /**
-     * The age at which a crash marker indicates a crash loop. A crash marker is a record that a leader logs just before
-     * it runs a timer or message that may crash it. After an ordinary failover, the next leader clears the marker in
-     * less than this time.
+     * The age beyond which a crash marker shows that leaders are crashing repeatedly. A leader logs a crash marker just
+     * before it runs a timer or message that may crash it. After an ordinary failover, the next leader clears the
+     * marker before it reaches this age.
      */
     private static final long STALE_MILLIS = 5000;
 
@@ -43,18 +43,20 @@ public final class CrossShardPoisonJobTracker {
     }
 
     /**
-     * Creates the coordinator for one entity type.
+     * Creates the tracker for one entity type.
      *
-     * @param retryingGroup holds the name of the group that is currently retrying a suspected poison job, or the empty
-     *     string if there is none. The coordinators of several entity types may share this reference
+     * @param retryingGroup holds the name of the group that is currently retrying a timer or message that is suspected
+     *     of causing crashes, or the empty string if there is none. The trackers of several entity types may share this
+     *     reference
      */
     public CrossShardPoisonJobTracker(AtomicReference<String> retryingGroup) {
         this.retryingGroup = retryingGroup;
     }
 
     /**
-     * Copies two facts from a shard's replicated metadata into this coordinator: which command classes the shard has
-     * paused automatically, and whether a leader has started a suspected poison job without finishing it.
+     * Updates this tracker from a shard's replicated metadata. Records which command classes the shard has paused
+     * automatically. Also records whether a leader has started, but not finished, a timer or message that is suspected
+     * of causing crashes.
      */
     public void note(String group, ShardCountersAndCursors progress) {
         ShardCountersAndCursors.Mark mark = progress.mark();

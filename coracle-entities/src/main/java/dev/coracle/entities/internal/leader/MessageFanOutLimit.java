@@ -11,8 +11,8 @@ import dev.coracle.entities.internal.work.UncommittedBatchState;
  */
 final class MessageFanOutLimit {
     /**
-     * The number of times that a chain of messages may double before it is limited. With 16 doublings, one message can
-     * fan out into 65,536 messages.
+     * How many times the number of messages may double, through handlers that each send several more, before the limit
+     * applies. With 16 doublings, one message can fan out into 65,536 messages.
      */
     private static final int FREE_DOUBLINGS = 16;
 
@@ -24,9 +24,8 @@ final class MessageFanOutLimit {
     private MessageFanOutLimit() {}
 
     /**
-     * Stores in each of a handler's outgoing messages the number of times that its chain of messages has doubled so
-     * far. Returns false instead if the chain has doubled too often and too many messages are already waiting in this
-     * shard.
+     * Records in each of a handler's outgoing messages how many times the original message has doubled by fanning out.
+     * Returns false instead if it has doubled too often and too many messages are already waiting in this shard.
      */
     static boolean maybeExtend(
             PendingTimerOrMessage job, OutgoingEventsAndMessages effects, UncommittedBatchState batch) {

@@ -8,9 +8,9 @@ final class OutboxCapacityChecker {
     private OutboxCapacityChecker() {}
 
     /**
-     * Returns whether the shard has capacity for a command's events and messages. While the shard's inbox is full,
-     * ordinary commands may not send messages. A command that handles a received message still may, because the inbox
-     * can shrink only if such commands run.
+     * Returns whether the shard has capacity for a command's events and messages. While the shard's inbox is full, a
+     * command may send messages only if it is itself handling a received message. Such commands must keep running, or
+     * the inbox would never shrink.
      */
     static boolean exists(OutgoingEventsAndMessages effects, boolean isMessage, DecidingStateMachine.Turn<?, ?> turn) {
         return effects.bytes() == 0

@@ -3,7 +3,7 @@ package dev.coracle.entities.internal.rows;
 import dev.coracle.entities.internal.format.Batch;
 import java.util.List;
 
-/** The storage of a shard's applied rows. */
+/** Stores a shard's rows as of the last applied log entry. */
 public interface RowStore extends RowSource {
     /** Applies all row changes of one log entry. */
     void write(List<Batch.Write> writes);

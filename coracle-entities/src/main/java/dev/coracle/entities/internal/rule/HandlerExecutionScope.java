@@ -82,7 +82,10 @@ public final class HandlerExecutionScope implements RowSource {
         return service;
     }
 
-    /** Returns the service for which the execution must wait and then be repeated, or null if there is none. */
+    /**
+     * Returns the type of a service that the handler requested before it was ready, or null if there is none. The
+     * handler must be run again once that service is ready.
+     */
     public @Nullable Class<?> awaitedService() {
         return awaitedService;
     }
@@ -96,10 +99,10 @@ public final class HandlerExecutionScope implements RowSource {
     }
 
     /**
-     * Decodes a value, and fails the execution if that is impossible.
+     * Decodes a value. If decoding fails, fails the current command or query.
      *
-     * @param role the name of the value in the error message
-     * @param onFailure receives a description of the failure
+     * @param role what to call the value in the error message
+     * @param onFailure receives a description of the decoding error
      */
     Object decode(Supplier<Object> decoder, String role, String entity, Consumer<String> onFailure) {
         try {

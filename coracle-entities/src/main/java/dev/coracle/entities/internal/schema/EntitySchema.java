@@ -14,8 +14,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link EntityType}, and holds the codecs of the type's state, requests and tables. An instance is modified
- * only before it is returned.
+ * Implements {@link EntityType}, and holds the codecs of the type's state, requests and tables. Effectively immutable:
+ * methods that change a setting return a modified copy.
  */
 public final class EntitySchema<S> implements EntityType<S> {
     private final String name;
@@ -106,7 +106,7 @@ public final class EntitySchema<S> implements EntityType<S> {
         return with(copy -> copy.keyTime = time);
     }
 
-    /** Returns a copy of this type with a further declaration about a former schema. */
+    /** Returns a copy of this type with one more declared schema change, such as a renamed field. */
     public EntityType<S> declare(UnaryOperator<DeclaredSchemaChanges> declaration) {
         return with(copy -> copy.declarations = declaration.apply(declarations));
     }
@@ -133,7 +133,10 @@ public final class EntitySchema<S> implements EntityType<S> {
         return listedTables;
     }
 
-    /** Returns the listed table with the given name, or throws an {@code IllegalArgumentException}. */
+    /**
+     * Returns this entity type's table with the given name. Throws an {@code IllegalArgumentException} if there is
+     * none.
+     */
     public TableSchema<?, ?> tableNamed(String table) {
         return listedTables.stream()
                 .filter(listed -> listed.name().equals(table))

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /** The schemas of an entity type's state, requests, results and tables in the running version of the application. */
 public final class SchemaVersion {
     /**
-     * One class of commands or queries.
+     * Describes one command or query class.
      *
-     * @param schema the schema of a sealed interface that permits only this class
+     * @param schema the schema of the class, represented as a sealed interface with this class as its only subtype
      */
     public record RequestClass(String name, boolean isCommand, ValueSchema schema, VersionedCodec result) {}
 
@@ -34,16 +34,16 @@ public final class SchemaVersion {
     public record TableCodecs(VersionedCodec keys, VersionedCodec rows) {}
 
     /**
-     * The schema of one kind of value.
+     * One kind of value, such as the entity's state or a table's rows, with its schema.
      *
-     * @param name the role's name in the {@link SchemaHistory}
+     * @param name the name of this kind of value in the {@link SchemaHistory}
      * @param isStored false for queries and their results
      */
     public record Role(String name, ValueSchema schema, boolean isStored) {}
 
     public final String typeName;
 
-    /** A hash of all schemas and declarations. */
+    /** A hash of all schemas and declared schema changes. */
     public final long id;
 
     public final VersionedCodec state;
@@ -94,7 +94,7 @@ public final class SchemaVersion {
             if (formerTables.containsKey(table.name())) {
                 throw DeclaredSchemaChanges.stillInUse(table.name(), "the tables of " + typeName);
             }
-            // Keys are never converted, so migrations do not apply to them.
+            // Stored table keys are never converted to a new schema, so their codec gets no migrations.
             VersionedCodec keys = new VersionedCodec(
                     table.keys(),
                     ValueSchema.of(
@@ -118,9 +118,9 @@ public final class SchemaVersion {
     }
 
     /**
-     * Returns all roles of this version.
+     * Returns each kind of value, such as the state, with its schema.
      *
-     * @param storedNames maps a table's name to the name in the keys of its rows
+     * @param storedNames maps a table's name to the name under which its rows are stored
      */
     public List<Role> roles(UnaryOperator<String> storedNames) {
         List<Role> roles = new ArrayList<>(List.of(new Role(SchemaHistory.STATE, state.schema, true)));
@@ -176,7 +176,9 @@ public final class SchemaVersion {
         return formerClasses.getOrDefault(name, name);
     }
 
-    /** Returns true the first time that it is called with a text, so that the shards do not all log that text. */
+    /**
+     * Returns true if this is the first call with the given log message. Shards use this to log each message only once.
+     */
     boolean isNew(String logText) {
         return logged.add(logText);
     }

@@ -136,7 +136,10 @@ public final class Backend {
         return member.remaining(lease);
     }
 
-    /** Checks whether the store refuses writes that would grow it, because of its size limit or a member's heap. */
+    /**
+     * Checks whether the store refuses writes that would grow it, because it has reached its size limit or a member is
+     * short of heap.
+     */
     public boolean refusesGrowth() {
         return member.capacity().map(StoreCapacity::growthRefused).orElse(false);
     }
@@ -166,8 +169,8 @@ public final class Backend {
     }
 
     /**
-     * Runs a transaction of the lock service or the election service in a client session, so that it is applied only
-     * once (see {@link #once}). Retries the transaction while the member is overloaded.
+     * Runs a transaction for etcd's lock or election service. A client session ensures that the transaction is applied
+     * only once (see {@link #once}). The transaction is retried while the member is overloaded.
      */
     public CompletableFuture<Result.Txn> runOnce(Op.Txn txn) {
         return repeat(() -> once(new Request.Write(txn)), Backend::isOverload, deadlineNanos())

@@ -69,16 +69,12 @@ public final class Call implements Executor {
     private boolean repeatable;
 
     /**
-     * Whether {@code close} must still be called on the underlying gRPC call, although that call has already ended.
-     * This is necessary if a response was sent before the end, because gRPC frees the buffer of a unary response only
-     * in {@code close}.
+     * Whether the underlying gRPC call has ended, but its {@code close} method must still be called. This is the case
+     * if a response was sent on the call, because gRPC frees the buffer of a unary response only in {@code close}.
      */
     private boolean needsLateClose;
 
-    /**
-     * Whether the memory reserved in {@link #room} belongs to a response that has been passed to gRPC. If false, any
-     * reserved memory is for a response that has not been sent yet.
-     */
+    /** Whether the response for which {@link #room} has reserved memory has already been passed to gRPC. */
     private boolean sending;
 
     private int stalledTicks;
@@ -109,7 +105,7 @@ public final class Call implements Executor {
             beforeStep.run();
             loop.execute(() -> guard(task));
         } catch (RejectedExecutionException e) {
-            // The server has closed, and has already ended all calls.
+            // Drop the task, because the server has shut down and ended all calls.
             open = false;
         } catch (RuntimeException | Error e) {
             failLater(e);
@@ -164,8 +160,8 @@ public final class Call implements Executor {
     }
 
     /**
-     * Requests the next message from the client, and releases the memory counted for the previous one. The message may
-     * be delivered before this method returns.
+     * Requests the next message from the client, and releases the memory reserved for the previous message. The next
+     * message may be delivered before this method returns.
      */
     public void requestNext() {
         intake.onServed();
@@ -202,9 +198,9 @@ public final class Call implements Executor {
     }
 
     /**
-     * Sends a response if memory can be reserved for it, and returns whether it was sent. If not, the call waits for
-     * memory. The caller must then discard the response and build it again when the call is ready, so that a waiting
-     * call uses no memory.
+     * Sends a response if memory can be reserved for it, and returns whether it was sent. If there is no memory, this
+     * call starts waiting for some. The caller must then discard the response, so that it uses no memory during the
+     * wait, and build it again when this call is ready.
      */
     public boolean maybeSend(Response response) {
         return isOpen() && maybeWrite(response, true);
@@ -266,8 +262,8 @@ public final class Call implements Executor {
     }
 
     /**
-     * Ends the call with a status, unless it has already ended. If one of its tasks has failed, that failure is
-     * reported instead.
+     * Ends the call with the given status, unless it has already ended. If a task of this call has thrown an exception,
+     * the client gets that failure instead of {@code status}.
      */
     public void close(Status status) {
         Throwable thrown = failure;

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Exchange extends ServerCall<byte[], Response> {
     /**
-     * The timeout, in ticks of about a second, for receiving a request's body. It is also the timeout for a response
-     * that makes no progress because the client is not reading.
+     * The timeout, in ticks of about a second each. It limits both the wait for a request's body, and the wait for a
+     * client that has stopped reading the response.
      */
     private static final int PATIENCE_TICKS = 30;
 

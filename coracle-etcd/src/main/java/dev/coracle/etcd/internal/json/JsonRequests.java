@@ -128,7 +128,7 @@ public final class JsonRequests {
             if (text.length() > MAX_NUMBER_CHARS) {
                 throw new NumberFormatException();
             }
-            // Languages without integers write 1000 as 1000.0 or 1e3.
+            // Use BigDecimal, because some clients write 1000 as 1000.0 or 1e3.
             long number = unsigned ? Long.parseUnsignedLong(text) : new BigDecimal(text).longValueExact();
             return field.type() == Message.Type.ENUM ? Math.toIntExact(number) : number;
         } catch (NumberFormatException | ArithmeticException e) {

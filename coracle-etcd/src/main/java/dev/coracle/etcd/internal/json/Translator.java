@@ -13,8 +13,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates a response's protobuf bytes to JSON as they are written, buffering one field at a time. It relies on this
- * server's encoding: only declared fields, no default values, and the elements of a repeated field in sequence.
+ * Translates a response's protobuf bytes to JSON as they are written, buffering one field at a time. The bytes must
+ * come from this server's encoder, which writes only declared fields, omits default values, and writes the elements of
+ * a repeated field consecutively.
  */
 final class Translator extends OutputStream {
     /** A message that is being translated, with the byte position at which it ends. */
@@ -22,7 +23,7 @@ final class Translator extends OutputStream {
         final Message type;
         final long end;
 
-        /** The field that was written last. */
+        /** This message's last field written as JSON. */
         @Nullable
         Field field;
 

@@ -14,8 +14,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Declares and decodes the fields of a flat request message. A nested message is declared as bytes, and parsed
- * separately.
+ * Declares and decodes the fields of a protobuf request message. Nested messages are not decoded: they are declared as
+ * byte fields, and parsed separately.
  */
 final class Schema extends Codec<Schema.Values> {
     private static final int MAX_FIELD_NUMBER = 8;

@@ -136,8 +136,8 @@ public final class ChecksumMismatchResolver {
     }
 
     /**
-     * Returns whether this member's promotion to voter must wait. A learner whose effects differ from the digests in
-     * the log must not replace a voter whose effects match.
+     * Returns whether this member's promotion to voter must wait because its effects (events, messages and timers)
+     * differ from the digests in the log. The promotion could otherwise replace a voter whose effects match.
      */
     public boolean delaysPromotion() {
         return isUnready()
@@ -159,8 +159,8 @@ public final class ChecksumMismatchResolver {
     }
 
     /**
-     * Schedules the next round of requests to the voters. Before sending the requests, this member applies all
-     * committed entries, so that it knows the current voters and the latest digest in the log.
+     * Schedules the next round of asking the voters whether their effects match the digests in the log. Before asking,
+     * this member applies all committed entries, so that it knows the current voters and the latest digest.
      */
     private void pollLater(Mismatch mismatch, long delayNanos) {
         MemberClockAndTimeouts timing = proposals.timing();

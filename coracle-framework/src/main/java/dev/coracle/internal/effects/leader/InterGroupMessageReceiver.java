@@ -25,11 +25,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates and logs incoming messages from other groups, on the recipient's leader. Thread-safe.
+ * Validates messages from other groups, and appends them to the receiving group's log. Runs on that group's leader.
+ * Thread-safe.
  *
- * <p>A group that has reached its memory limit accepts messages only from a sender that is at least as full. Groups
- * that send to each other in a cycle therefore cannot deadlock. Memory stays bounded, because messages then move only
- * from fuller groups to emptier ones, and full groups refuse clients' commands.
+ * <p>A group that has reached its memory limit still accepts messages from a sender whose memory is at least as full.
+ * So even if full groups send to each other in a cycle, one of them can always make progress. Memory stays bounded,
+ * because messages then move only from fuller groups to emptier ones, and full groups refuse clients' commands.
  */
 public final class InterGroupMessageReceiver<C> {
     private final MemberConfiguration<C, ?, ?> settings;
@@ -71,8 +72,8 @@ public final class InterGroupMessageReceiver<C> {
      * for each message.
      */
     void take(InterGroupMessageBatch delivery, long deadlineNanos, Reply<DeliveryReceipt> reply) {
-        // Look up the last message that this group has applied from the sender. Even a new leader that lags behind may
-        // acknowledge that message, because applied entries are committed.
+        // Look up the sender's last message that this group has applied. Acknowledging that message is safe even if
+        // this leader is new and has not caught up, because an applied entry is always committed.
         DeliveryReceipt known = state.receiptFor(delivery.sender());
         OutboxAndTimerMemoryLimits.Part full = fullFor(delivery, true);
         Failure refusal = refusalOf(delivery);
@@ -108,7 +109,7 @@ public final class InterGroupMessageReceiver<C> {
             MessagePayload message = MessagePayload.decode(item.payload());
             return message.isReturn() || check(message).room();
         } catch (MalformedException | CommandRefusedException | IllegalArgumentException e) {
-            return true; // The message will be bounced to its sender, which takes memory.
+            return true; // An invalid message is returned to its sender, and the returned message needs memory.
         }
     }
 
@@ -176,8 +177,8 @@ public final class InterGroupMessageReceiver<C> {
             Reply<DeliveryReceipt> reply) {
         Collector collector = new Collector(entries.size(), reply);
         entries.forEach(entry -> pacer.submit(deadlineNanos, collector, turn -> {
-            // Skip the remaining messages after a failure, because a message is applied only directly after its
-            // predecessor.
+            // Once one message has failed, fail the rest too, because messages must be applied in order and without
+            // gaps.
             Failure failure = collector.failure != null ? collector.failure : refusalOf(delivery);
             OutboxAndTimerMemoryLimits.Part full =
                     failure == null ? fullFor(delivery, !addingNothing.contains(entry.id())) : null;

@@ -138,9 +138,10 @@ final class GroupOutboxRegistry {
     }
 
     /**
-     * Applies an {@link OutboxAndTimerLogEntry.Abandon} entry, which gives up on a recipient. Removes and returns the
-     * undelivered messages to that recipient. If the recipient was never looked up, messages after {@code last} are
-     * kept. Does nothing if the recipient's name is no longer bound to {@code expected}.
+     * Applies an {@link OutboxAndTimerLogEntry.Abandon} entry, which ends delivery to a recipient. Removes and returns
+     * the undelivered messages to that recipient. If the recipient's name has not been resolved to a group yet,
+     * messages with an ID above {@code last} are kept. Does nothing if the name no longer refers to the group
+     * {@code expected}.
      */
     List<PendingSideEffect> abandon(String recipient, RecipientNameBinding expected, EffectId last) {
         List<PendingSideEffect> removed = new ArrayList<>();

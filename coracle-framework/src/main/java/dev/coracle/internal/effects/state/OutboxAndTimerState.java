@@ -40,8 +40,8 @@ public final class OutboxAndTimerState {
     private static final int WITH_BINDINGS = 2;
 
     /**
-     * The snapshot format version that also stores the digests (checksums) of the group's effects, and whether the
-     * group refuses input because it is being deleted. It is written once the group has applied a
+     * The snapshot format version that adds two fields: the digests (checksums) of the group's effects, and whether the
+     * group is being deleted and so refuses input. This version is written once the group has applied a
      * {@link OutboxAndTimerLogEntry.StartRecording} entry.
      */
     private static final int WITH_DIGESTS = 3;
@@ -60,12 +60,12 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * The oldest unsent events or messages of an outbox.
+     * A batch of the oldest unsent events or messages in an outbox.
      *
      * @param predecessor the ID of the event or message that precedes the first item
      * @param acceptsGap whether the receiver should accept the first item even if it has not received that predecessor
-     * @param mark the sender's {@linkplain BackupCutoffCalculator backup mark}, which is the number of its latest consistent
-     *     backup
+     * @param mark the sequence number of the sending group's latest
+     *     {@linkplain BackupCutoffCalculator consistent backup}
      * @param items the events or messages; never empty
      */
     public record Batch(
@@ -98,7 +98,9 @@ public final class OutboxAndTimerState {
 
     volatile OutboxAndTimerLogEntry.CloseGroup closure = OutboxAndTimerLogEntry.CloseGroup.OPEN;
 
-    /** The number of timer commands that the state machine has refused since this member started. Not replicated. */
+    /**
+     * The number of fired timers whose command the state machine has refused since this member started. Not replicated.
+     */
     long refusedTimers;
 
     /**
@@ -110,8 +112,9 @@ public final class OutboxAndTimerState {
     long returned;
 
     /**
-     * Whether this group may have given up on messages because their recipient was deleted. Such messages are returned
-     * to the sender. The flag is not stored in snapshots, so its value after restoring one is only an estimate.
+     * Whether this group may have stopped delivering some messages because their recipient was deleted. Such messages
+     * are returned to this group's state machine. Snapshots do not store this flag, so it is only an estimate after a
+     * snapshot is restored.
      */
     volatile boolean mayHaveAbandoned;
 
@@ -144,14 +147,17 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * Sets the listener that is called on the applier thread when {@link #nextDigest} has a new log entry to propose.
-     * Must be called before the applier runs.
+     * Sets the listener that is called on the applier thread when there are new effects whose digest (checksum) must be
+     * written to the log; see {@link #nextDigest}. Must be called before the applier runs.
      */
     public void onUnrecorded(Runnable listener) {
         onUnrecorded = listener;
     }
 
-    /** Updates the sizes and notifies the listener after a change. Called without the lock. */
+    /**
+     * Recomputes the memory usage after a change, and calls the {@code onChange} listener. Called without this object's
+     * lock.
+     */
     void changed() {
         Sizes before = sizes;
         Sizes after = measure();
@@ -184,8 +190,8 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * Returns whether the group has switched to format level 9, in which each command's effects are put in a canonical
-     * order.
+     * Returns whether the group sorts each command's events, messages and timers into a canonical order, as it does
+     * from format level 9 on.
      */
     public boolean isNormalizing() {
         return normalizing;
@@ -317,9 +323,9 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * Returns the names of all groups and shard sets that this group has addressed messages to, even if they have not
-     * been found to exist. From format level 7 on, the result also includes those that have sent messages to this
-     * group.
+     * Returns the names of all groups and shard sets to which this group has addressed messages, whether or not those
+     * recipients exist. From format level 7 on, the result also includes the groups and shard sets that have sent
+     * messages to this group.
      */
     public synchronized Set<String> partners() {
         Set<String> names = new TreeSet<>(outboxes.recipients().keySet());
@@ -346,8 +352,8 @@ public final class OutboxAndTimerState {
     }
 
     /**
-     * Returns the number of messages that this group has refused and has yet to return to {@code sender}, which names a
-     * group or a set of shards.
+     * Returns the number of messages from {@code sender} that this group has refused but not yet sent back. The sender
+     * is a group or a set of shards.
      */
     public synchronized long countReturns(String sender) {
         return outboxes.countReturns(sender);
@@ -479,7 +485,7 @@ public final class OutboxAndTimerState {
         };
     }
 
-    /** Discards the effects, to free the heap before a snapshot is read. */
+    /** Discards all events, messages, timers and idempotency keys to free memory for a snapshot restore. */
     synchronized void clear() {
         outboxes = new GroupOutboxRegistry();
         timers = new DueTimeOrderedSet();
@@ -488,7 +494,10 @@ public final class OutboxAndTimerState {
         appliedIndex = 0;
     }
 
-    /** Reads a snapshot. The lock is not held while reading, because the node's loop needs it for the status. */
+    /**
+     * Restores this state from a snapshot. The read does not hold this object's lock, because the node's event loop
+     * needs the lock to report the status.
+     */
     void restore(InputStream source) throws IOException {
         DataInputStream in = ChunkedSnapshotSection.readFrom(source);
         int version = in.readUnsignedByte();

@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the hosts for groups that are restored into a running cluster, and activates the groups once their logs are
- * written.
+ * Chooses the hosts for groups that are restored into a running cluster. Once the restored logs are written, this class
+ * records the groups in the catalogue, which activates them.
  */
 public final class RestorePlanner {
     private final GroupCatalogueUpdater editor;
@@ -43,9 +43,9 @@ public final class RestorePlanner {
     }
 
     /**
-     * Plans the restore of groups from a backup, and reserves a replica key (a unique replica number) in the catalogue
-     * for each group. The plan includes the group declarations of the request, whose traits are taken from the group
-     * types on this host.
+     * Plans the restore of groups from a backup. For each group, reserves a unique replica number (its key) in the
+     * catalogue. The plan repeats the request's group declarations, with the properties of each group type taken from
+     * this host's own definition of the type.
      */
     public void plan(RestoreStep.Request request, long deadlineNanos, Reply<Found> caller) {
         Reply<Found> reply = editor.bounded(deadlineNanos, caller);
@@ -88,8 +88,8 @@ public final class RestorePlanner {
                 long host = planner.placeNow(group, declared.traits().type(), replicas)
                         .assignment()
                         .leader();
-                // The replica's key, which is a unique number, also becomes the upper 32 bits of its member ID. No
-                // earlier member can have had that ID, because every replica that is added to a group gets a new key.
+                // The replica's unique number (its key) becomes the upper 32 bits of its member ID. Keys are never
+                // reused, so no earlier member can have had that ID.
                 long key = state.nextKey() + foundings.size();
                 foundings.put(
                         group,

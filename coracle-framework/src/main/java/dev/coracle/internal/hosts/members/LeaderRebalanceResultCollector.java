@@ -22,7 +22,7 @@ public final class LeaderRebalanceResultCollector {
     private final int parts;
     private final Reply<Integer> reply;
 
-    // The counters below are guarded by this object's lock until the last result has arrived.
+    // The fields below are guarded by this object's lock. They no longer change once all results have arrived.
     private int ended;
     private int moved;
     private int failed;
@@ -52,9 +52,8 @@ public final class LeaderRebalanceResultCollector {
     }
 
     /**
-     * Asks another host to rebalance the leadership of the groups that it leads. This concerns only groups that have
-     * replicas on a subset of the hosts. An unreachable host is not treated as an error, because it is assumed to lead
-     * no group.
+     * Asks another host to rebalance the leadership of the groups that it leads. Groups that run on every host are not
+     * included. If the host is unreachable, it is assumed to lead no group, and no error is reported.
      */
     public void ask(GroupProcessServiceProvider root, long host, long leftNanos) {
         String address = Objects.requireNonNullElse(root.contacts().addressOf(host), "");

@@ -102,8 +102,8 @@ final class MembershipPlanExecutor {
     }
 
     /**
-     * Makes one membership change. This method computes the plan again, because the plan from {@code check} may be
-     * outdated. Only now is this leader certain to have applied all membership changes of earlier leaders.
+     * Makes one membership change. The plan is computed again here, because this leader may not have applied all
+     * membership changes of earlier leaders when {@code check} computed it. By now it has.
      */
     private void change(
             LeaderTaskContext local, Membership members, int turn, long deadlineNanos, Reply<VoidResult> reply) {
@@ -134,9 +134,9 @@ final class MembershipPlanExecutor {
     }
 
     /**
-     * Runs {@code next} once the new replica of a replica move has applied the log up to the current commit index. The
-     * new replica may have failed since it was promoted to voter. This check prevents the healthy old replica from
-     * being removed in that case.
+     * Runs {@code next} once {@code target}, the new replica in a replica move, has applied the log up to the current
+     * commit index. The wait ensures that the old replica is not removed if the new one has failed since its promotion
+     * to voter.
      */
     private void afterProof(
             LeaderTaskContext local,

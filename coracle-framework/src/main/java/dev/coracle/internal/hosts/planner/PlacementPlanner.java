@@ -28,17 +28,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the next replica and leader moves from the catalogue and the hosts' profiles. Its goals, in order of priority:
+ * Plans the next replica and leader moves, based on the catalogue and on each host's zone and capacity. Its goals, in
+ * order of priority:
  *
  * <ol>
- *   <li>Each group has its configured number of replicas, on voting hosts that have its type.
+ *   <li>Each group has its configured number of replicas, on voting hosts that support the group's type.
  *   <li>Each group keeps a majority if one zone is lost.
  *   <li>The replicas of each type are spread evenly, and then those of all types together.
  *   <li>Leaders are spread evenly.
  * </ol>
  *
- * <p>A move starts only if the replica fits on its target. The catalogue validates each step, so these rules can change
- * between versions. An instance is used for one request only.
+ * <p>A move starts only if the replica fits on its target. These goals can safely differ between versions, because the
+ * catalogue validates each planned step. An instance is used for one request only.
  */
 public final class PlacementPlanner {
     /** The maximum number of replicas that a host receives concurrently. */
@@ -158,8 +159,8 @@ public final class PlacementPlanner {
      * Chooses the hosts for a group that is created or restored at run time. A majority of the group's replicas must be
      * placed on hosts that can start them immediately. The remaining replicas may be placed on unreachable hosts.
      *
-     * @param replicas the number of replicas, or 0 for a replica on every voting host. With 0, the caller uses only the
-     *     leader from the result
+     * @param replicas the number of replicas, or 0 for a replica on every voting host. If 0, only the leader in the
+     *     result is relevant
      * @throws IllegalArgumentException if too few hosts can take the group
      */
     public DesiredGroupHosts placeNow(String group, String type, int replicas) {
@@ -254,9 +255,9 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Checks that the voting hosts have enough capacity for the replicas of the hosts that are being drained. In this
-     * planner's catalogue, the drained hosts must already be non-voters. If all possible targets are unreachable, the
-     * check passes, and the moves wait for them.
+     * Checks that the voting hosts have enough capacity to take over the replicas of the drained hosts. The planner
+     * must have been given a catalogue in which the drained hosts are already non-voters. The check also passes if
+     * every host that could take a replica is unreachable. The move then waits for one of them.
      *
      * @throws IllegalArgumentException if a replica fits on no other host
      */
@@ -329,9 +330,8 @@ public final class PlacementPlanner {
                 reasons.put(row.name(), failed.getOrDefault(row.id(), whyGone(row.target())));
                 undo(row);
             } else {
-                // A move is in progress. Remove any hosts that have left the cluster since it began from the group's
-                // layout. A move waits for every replica that is to stay in the group, so a departed host would block
-                // it forever.
+                // A move is in progress. Unassign the group from any host that has left the cluster in the meantime.
+                // The move waits for the replicas on all assigned hosts, so a departed host would block it forever.
                 add(row, filledUp(keepers(row), row, replicasOf(row)), replicasOf(row), row.target());
             }
         }
@@ -376,9 +376,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Pads a list of hosts to the given number of replicas. The added hosts are non-voting hosts that still run a
-     * replica of the group. As a result, a running replica is kept until it can be replaced, while a replica on a lost
-     * host is removed.
+     * Extends a list of hosts to at most {@code replicas} hosts, by adding non-voting hosts that still run a replica of
+     * the group. Those replicas are thus kept until they can be replaced. Unreachable hosts are not added.
      */
     private List<Long> filledUp(List<Long> hosts, GroupMetadata row, int replicas) {
         Stream<Long> running = row.replicas().stream()
@@ -394,16 +393,15 @@ public final class PlacementPlanner {
         List<Long> hosts = Stream.concat(
                         row.hosts(false).stream().filter(host -> host != row.target()),
 
-                        // Take back replicas that were being removed. Prefer those on hosts to which no move has
-                        // failed, because a replica may be leaving precisely because an earlier move to its host
-                        // failed.
+                        // Cancel the removal of replicas that were leaving the group. Prefer hosts to which no move has
+                        // failed, because a failed move may be the reason why a replica was leaving.
                         row.hosts(true).stream()
                                 .filter(host -> mayKeep(host, row))
                                 .sorted(Comparator.comparingInt(host -> failures.rank(row, host))))
                 .limit(replicas)
                 .toList();
-        // If no host is left, keep the group's replica where it is, even on a host that is being drained. It stays
-        // there until another host can take it.
+        // If no suitable host remains, leave the group's replica where it is until another host can take it, even if
+        // its current host is being drained.
         add(row, hosts.isEmpty() ? row.hosts(true) : hosts, replicas, 0);
     }
 
@@ -456,8 +454,8 @@ public final class PlacementPlanner {
     }
 
     /**
-     * Chooses which hosts keep their replicas when a group has more than {@code replicas} replicas. If fewer than that
-     * number are running, returns all of the given hosts.
+     * Chooses which {@code replicas} of the given hosts keep their replicas, when a group has too many. Only hosts
+     * whose replica is running are chosen. If there are too few of those, returns all of the given hosts.
      */
     private List<Long> withoutSurplus(GroupMetadata row, List<Long> hosts, int replicas) {
         List<Long> kept = hosts.stream().filter(host -> survey.runs(host, row)).toList();
@@ -494,7 +492,7 @@ public final class PlacementPlanner {
                 .thenComparing(loads.emptiestFirst(type));
     }
 
-    // ---- zones and evenness
+    // ---- spreading replicas evenly
 
     private static int replicasOf(GroupMetadata row) {
         return Objects.requireNonNull(row.assignment()).replicas();
@@ -647,9 +645,9 @@ public final class PlacementPlanner {
     }
 
     private boolean add(GroupMetadata row, List<Long> hosts, int replicas, long target, long leader) {
-        // Count the replicas on non-voting hosts. They still count toward the group's minimum number of voters until
-        // their hosts are removed from the cluster. A replica is not counted if its host is unreachable and a
-        // replacement has already been chosen.
+        // Count the group's replicas on non-voting hosts. Until those hosts are removed from the cluster, their
+        // replicas are included in minVoters. A replica is left out if its host is unreachable and a replacement has
+        // already been chosen.
         long waiting = row.replicas().stream()
                 .map(ReplicaMetadata::host)
                 .filter(host -> survey.members().contains(host)

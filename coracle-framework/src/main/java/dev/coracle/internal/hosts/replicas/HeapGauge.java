@@ -9,8 +9,8 @@ import dev.coracle.internal.hosts.planner.HostFreeCapacityCalculator;
  */
 public record HeapGauge(World.Threads threads) {
     /**
-     * The heap usage, in percent, above which a garbage collection is forced to measure the live objects. Waiting for
-     * the next regular collection could leave no time to abort an incoming replica.
+     * The heap usage, in percent, above which this class forces a garbage collection to find out how much of the heap
+     * is live. The next regular collection could come too late to abort a replica that is being moved to this host.
      */
     private static final int URGENT_PERCENT = 90;
 

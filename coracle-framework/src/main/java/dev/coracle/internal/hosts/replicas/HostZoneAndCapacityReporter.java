@@ -41,8 +41,8 @@ public record HostZoneAndCapacityReporter(
         HeapGauge heap,
         BooleanSupplier awaitsVote) {
     /**
-     * The log size from which it is worth taking a snapshot of a replica just to improve the estimate of the replica's
-     * size.
+     * The minimum log size at which a replica takes a snapshot solely so that its size can be estimated more
+     * accurately.
      */
     private static final long MIN_LOG_BYTES = 4 << 10;
 

@@ -40,7 +40,7 @@ public final class ReplicaLifecycleReport {
         return reason == null ? state.problem() != null : reason.kind() != StopReason.Kind.REMOVED;
     }
 
-    /** Returns whether the replica has yet to start, or to finish loading its snapshot. */
+    /** Returns whether the replica is still waiting to start, or is still loading its snapshot. */
     boolean isRestoring() {
         StartedReplica last = state.started();
         return last == null ? state.problem() == null : !last.restored().isDone();

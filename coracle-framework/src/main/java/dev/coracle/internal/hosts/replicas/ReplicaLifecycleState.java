@@ -42,7 +42,8 @@ sealed interface ReplicaLifecycleState {
     /**
      * The replica has started. It may have stopped since.
      *
-     * @param problem the error if the manager's worker has thrown since the start, and otherwise null
+     * @param problem the error that the worker of the {@code ReplicaLifecycleManager} has thrown since the start, or
+     *     null if there was none
      */
     record Started(
             ReplicaMetadata placed,

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the groups that a host declares. It uses one {@link GroupDeclarationProposer} for groups that run on every host, and one for
- * groups with a replica count. Thread-safe.
+ * Creates the groups that the application declares on a host. It uses one {@link GroupDeclarationProposer} for groups
+ * that run on every host, and another for groups with a fixed number of replicas. Thread-safe.
  */
 public final class DeclaredGroupCreator {
     private final CommandSender<GroupCatalogueCommand, String> commands;

@@ -131,9 +131,9 @@ public final class ReplacementHostReadinessGate {
 
     private static boolean isWhole(
             GroupMetadata row, Map<Long, ReplicaReport> reports, List<Long> remaining, int votingHosts) {
-        // The catalogue keeps listing a lost host for a group until the group has completely removed that host's
-        // replica. So if no lost host is listed, the group's Raft configuration does not depend on one, even if it is a
-        // joint configuration.
+        // Checking the catalogue is enough to know that the group's Raft configuration, even a joint one, does not
+        // depend on a lost host. The catalogue lists a lost host until the group has completely removed that host's
+        // replica.
         boolean listsLostHost = !remaining.containsAll(row.hosts());
         List<List<Long>> views = reports.entrySet().stream()
                 .filter(each -> each.getValue().status().leader() != 0
@@ -142,9 +142,9 @@ public final class ReplacementHostReadinessGate {
                 .toList();
         ReplicaAssignment assignment = row.assignment();
         if (assignment == null) {
-            // This group runs on every host. It removes a lost voter only after all hosts have become voters in the
-            // group. That never happens if some host lacks the group's type. To avoid waiting forever, also treat the
-            // group as repaired if it can already survive another failure.
+            // This group runs on every host. It removes a lost voter only after every host has become a voter in the
+            // group, which never happens if some host lacks the group's type. To avoid waiting forever, also treat the
+            // group as repaired if it can survive another failure despite the lost voter.
             return !listsLostHost
                     || votingHosts < FEWEST_VOTERS_WITH_A_SPARE
                     || (!views.isEmpty()

@@ -51,7 +51,7 @@ public final class ReplicaPlacementCoordinator {
     private final LeaderBalancer balancer;
     private final boolean isRestored;
 
-    /** The membership protocols of the running replicas. */
+    /** The objects that manage each running replica's group membership. */
     private final List<HostedMembershipProtocol> protocols = new CopyOnWriteArrayList<>();
 
     /**
@@ -188,8 +188,8 @@ public final class ReplicaPlacementCoordinator {
     }
 
     /**
-     * Returns a future for the case that this host joined the cluster as a replacement for another host. The future
-     * completes when that other host, if there is one, has been removed from the cluster.
+     * Returns a future that completes when the host that this host joined to replace, if any, has been removed from the
+     * cluster.
      */
     public CompletableFuture<VoidResult> replacedHostRemoved() {
         return succession.done();
@@ -197,8 +197,8 @@ public final class ReplicaPlacementCoordinator {
 
     /**
      * Removes the host {@code replaced} from the cluster once it has no replicas left. {@code joiner} is the new host
-     * that replaces it. This method runs on the leader, because a new host of release a5da3a54 does not request the
-     * removal itself.
+     * that replaces it. The leader calls this method because a joiner that runs the older release a5da3a54 does not
+     * request the removal itself.
      */
     void removeWhenReleased(long joiner, long replaced) {
         resources.worker.execute(succession(joiner, replaced)::watch);
@@ -232,8 +232,8 @@ public final class ReplicaPlacementCoordinator {
                 warnings.addAll(mover.warnings());
             }
             for (long learner : hosts.get().configuration().learners()) {
-                // Warn only about groups that run on every host. ReplicaMoveCoordinator warns about the other groups,
-                // because it can tell a stuck replica from one that is being moved.
+                // Warn only about groups that run on every host. For the other groups, a replica on this learner may
+                // simply be in the middle of a move, so their warnings are left to ReplicaMoveCoordinator.
                 List<GroupMetadata> groups = catalogue.state().groupsOn(learner).stream()
                         .filter(row -> row.assignment() == null)
                         .toList();
@@ -278,7 +278,7 @@ public final class ReplicaPlacementCoordinator {
                 groupResources.timing);
         protocols.add(protocol);
         var unused = groupResources.lifecycle.stopped().thenRun(() -> protocols.remove(protocol));
-        // Pass the group's current catalogue record to the new protocol. The record may have changed since the host
+        // Give the protocol object the group's latest catalogue record. The record may have changed since the host
         // decided to start the replica.
         resources.worker.execute(() -> update(protocol));
         return protocol;

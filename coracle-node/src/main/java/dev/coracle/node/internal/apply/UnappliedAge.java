@@ -9,9 +9,9 @@ import java.util.ArrayDeque;
  */
 public final class UnappliedAge {
     /**
-     * Controls how often the commit index is sampled to estimate the age of the oldest unapplied entry. The interval
-     * between samples is at least the current age divided by this number. The interval thus grows with the age, so that
-     * even a very long wait needs little memory.
+     * Limits how often the commit index is sampled. The interval between samples is at least the age of the oldest
+     * unapplied entry divided by this number. The longer an entry waits, the rarer the samples become, so even a very
+     * long wait needs little memory.
      */
     private static final int PRECISION = 64;
 

@@ -5,7 +5,7 @@ import dev.coracle.node.StorageException;
 
 /**
  * The base class of a node's workers, such as its event loop and its log writer. Any exception from a worker stops the
- * node. After that, the workers only clean up.
+ * node. Once the node has stopped, the workers do only cleanup work.
  */
 public abstract class NodeAgent implements Agent {
     private final String name;
@@ -21,8 +21,8 @@ public abstract class NodeAgent implements Agent {
     protected abstract int turn(long nowNanos) throws StorageException;
 
     /**
-     * Cleans up after the node has stopped, and returns the amount of work done. It is called repeatedly, in place of
-     * {@link #turn}.
+     * Does one round of cleanup, and returns the amount of work done. Once the node has stopped, this method is called
+     * repeatedly instead of {@link #turn}.
      */
     protected int afterStop() {
         return 0;
@@ -44,8 +44,8 @@ public abstract class NodeAgent implements Agent {
             lifecycle.notifyListener();
             return afterStop() + failures;
         } catch (OutOfMemoryError e) {
-            // The cleanup after the node's stop has run out of memory. The next call of this method tries again. It may
-            // succeed, because the stopping node is releasing its objects.
+            // The cleanup ran out of memory. The next call of doWork retries it, and may succeed because the stopped
+            // node is freeing memory.
             return 0;
         }
     }

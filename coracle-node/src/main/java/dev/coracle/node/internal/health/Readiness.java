@@ -26,9 +26,9 @@ public final class Readiness {
      * Whether this node has learned the current leader's commit index. Without that index, this node cannot tell how
      * far behind it is.
      *
-     * <p>The flag is set when an append arrives, because every append carries the commit index. It is also set once the
-     * leader has been heard from in two different ticks. By then, the leader has either sent its commit index with a
-     * heartbeat, or this node is already up to date.
+     * <p>The flag is set when an append arrives, because every append carries the commit index. It is also set once
+     * messages from the leader have arrived in two different ticks. If no heartbeat has brought a newer commit index by
+     * then, this node was already up to date.
      */
     private boolean knowsLeaderCommit;
 
@@ -41,8 +41,9 @@ public final class Readiness {
     private boolean receivesAppends;
 
     /**
-     * A recent commit index of the leader, which this node must apply in time to count as caught up. {@code targetTick}
-     * is the tick at which this target was chosen, and {@code lastIndexAtTarget} was the log's last index at that time.
+     * A recent commit index of the leader. This node counts as caught up if it applies the log up to this index within
+     * the time limit. {@code targetTick} is the tick at which this target was chosen, and {@code lastIndexAtTarget} was
+     * the log's last index at that time.
      */
     private long target = NO_TARGET;
 
@@ -125,7 +126,8 @@ public final class Readiness {
             return Phrase.NO_LEADER.words();
         }
         if (!nodeState.isLeader() && ticks.now() - lastHeardTick > Health.HANG_TIMEOUTS * electionTicks) {
-            // A learner never starts an election, so it would otherwise keep reporting a leader that is gone.
+            // Report a long-silent leader as missing. A voter forgets such a leader when it starts an election, but a
+            // learner never starts one.
             return Phrase.NO_LEADER.words() + ": the last one has been silent for three election timeouts";
         }
         if (restoring || nodeState.applied() < snapshotIndex) {

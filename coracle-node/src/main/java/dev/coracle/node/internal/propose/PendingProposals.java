@@ -91,8 +91,8 @@ public final class PendingProposals {
     }
 
     /**
-     * Removes the requests that have timed out. Requests are normally removed when their log index is applied. If the
-     * state machine hangs, timed-out requests would otherwise accumulate without limit.
+     * Removes the requests that have timed out. Requests are normally removed when their log index is applied, which
+     * never happens if the state machine hangs. This method keeps them from accumulating in that case.
      */
     public void dropEnded() {
         if (size() > 0) {

@@ -39,8 +39,8 @@ public final class NoVotePromise {
     /**
      * Creates the instance for a starting node.
      *
-     * @param isNew whether the log has no hard state. Such a node may vote at once, because no leader's lease can
-     *     depend on it; see {@link #withoutLeaseConfirmation}
+     * @param isNew whether the node's log has no hard state yet. Such a node may vote immediately, because it has never
+     *     helped a leader extend a lease; see {@link #withoutLeaseConfirmation}
      */
     public NoVotePromise(NodeSettings settings, RawNode core, LeaderLease lease, Ticks ticks, boolean isNew) {
         this.core = core;
@@ -94,8 +94,9 @@ public final class NoVotePromise {
     }
 
     /**
-     * Discards the ticks that became due before the leader's latest message, for example during a pause of the process.
-     * Counting them afterwards would let this node vote before the leader's lease ends.
+     * Discards any unprocessed ticks from before the leader's latest message. Such ticks pile up while the process is
+     * paused, for example. If they were counted as time since that message, this node could vote before the leader's
+     * lease ends.
      */
     public void discardElapsedTicks() {
         if (lease.isEnabled()) {
@@ -122,7 +123,9 @@ public final class NoVotePromise {
         return promisedAtTick;
     }
 
-    /** Tells whether a leader's lease may still depend on this node not voting. */
+    /**
+     * Tells whether this node must still refuse to vote, because a leader may hold a lease that relies on this promise.
+     */
     public boolean isBinding() {
         return lease.isEnabled() && ticks.now() - promisedAtTick < electionTicks;
     }

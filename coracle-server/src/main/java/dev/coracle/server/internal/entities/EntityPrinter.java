@@ -14,7 +14,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 
-/** Prints entities and parked work as lines, or as one JSON object in ASCII. */
+/** Prints entities and their parked (set aside) timers and messages, as text or as one ASCII-only JSON object. */
 public record EntityPrinter(PrintWriter out, boolean isJson) {
     public void print(EntityReport entity, EntityValues values) throws JsonProcessingException {
         if (isJson) {

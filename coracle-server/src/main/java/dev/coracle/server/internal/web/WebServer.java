@@ -21,8 +21,8 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP server with bounds on its connections, its threads and the length of a URL. Connections beyond the bound wait in the
- * system's queue.
+ * An HTTP server that limits its connections, its threads and the length of a URL. Excess connections wait in the
+ * operating system's accept queue.
  */
 final class WebServer implements AutoCloseable {
     /**

@@ -43,8 +43,8 @@ public final class LongPollSender {
     static final int ROUND_PLACES = 256;
 
     /**
-     * The amount by which this process's limit on polls in flight exceeds a member's limit on waiting polls. A poll
-     * that contains long keys counts as several polls.
+     * How many more polls this process may have in flight than a member will keep waiting. A poll that contains long
+     * keys counts as several polls.
      */
     static final int SPARE_PLACES = 768;
 
@@ -59,8 +59,8 @@ public final class LongPollSender {
     /**
      * Creates a poll sender.
      *
-     * @param onDelay called with the error whenever a poll has to be queued for a retry, if its first attempt was at
-     *     least {@link #TIMEOUT} ago
+     * @param onDelay receives the error whenever a poll is queued for a retry at least {@link #TIMEOUT} after its first
+     *     attempt
      */
     LongPollSender(
             StoreConnection cluster,
@@ -73,7 +73,10 @@ public final class LongPollSender {
         this.onDelay = onDelay;
     }
 
-    /** Returns the local lock queues, which decide which of this process's waiters need to poll. */
+    /**
+     * Returns the in-process queues of lock waiters, which decide which of this process's waiters must poll the
+     * cluster.
+     */
     public LocalLockWaiterQueues localQueues() {
         return localQueues;
     }
@@ -210,8 +213,8 @@ public final class LongPollSender {
         }
 
         /**
-         * Retries a batch of deferred polls. A poll leaves the queue only after it was sent, so this method can be run
-         * again if it throws.
+         * Retries the next group of queued polls. Each poll is removed from the queue only after it has been sent, so
+         * no poll is lost if this method throws.
          */
         private void round() {
             int places = 0;

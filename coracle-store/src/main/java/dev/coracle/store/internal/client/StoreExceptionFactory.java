@@ -48,8 +48,8 @@ public final class StoreExceptionFactory {
      * Converts the leader's "store is full" refusal to a {@link StoreException}. Returns any other failure unchanged.
      */
     static RuntimeException orFull(RaftException failure) {
-        // Convert only if the command certainly had no effect (NOT_DONE). Otherwise an earlier attempt may have been
-        // applied despite the refusal.
+        // Convert only if the command certainly had no effect (NOT_DONE). With any other certainty, the refused attempt
+        // may have been a retry of a command that was already applied.
         return failure.certainty() == RaftException.Certainty.NOT_DONE && StoreErrorMessagePrefix.FULL.matches(failure)
                 ? new StoreException(
                         StoreException.Kind.FULL,

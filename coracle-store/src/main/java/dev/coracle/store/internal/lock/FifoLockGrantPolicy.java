@@ -8,12 +8,12 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Decides who holds a lock, in first-come, first-served order. Each contender stores a key in the lock's queue, and
- * holds the lock as soon as no older key conflicts with its own. The revision at which its key was created is its
- * fencing token.
+ * Grants a lock in first-come, first-served order. Each contender stores a key in the lock's queue, and holds the lock
+ * as soon as no older key conflicts with its own. The fencing token is the revision at which the contender's key was
+ * created.
  *
- * <p>A reader's key conflicts only with writers' keys. The key of a writer, or of a plain lock, conflicts with all
- * other keys in the queue.
+ * <p>A reader's key conflicts only with writers' keys. The key of a writer, or of a contender for an exclusive lock,
+ * conflicts with all other keys in the queue.
  */
 record FifoLockGrantPolicy(Span holders, Span rivals) implements LockGrantPolicy {
     @Override

@@ -49,7 +49,7 @@ public final class LockManager {
         this.keeper = keeper;
     }
 
-    /** Returns the lock whose keys have the prefix {@code name/}. */
+    /** Returns the named lock, whose queue is stored under the key prefix {@code name/}. */
     public FencedLock lock(String name) {
         return new QueueBasedLock(exclusive(name), threadHolds);
     }

@@ -12,8 +12,8 @@ final class LockQueueEntryFactory {
     private final StoreRequestSender requests;
     private final AtomicLong numbers = new AtomicLong();
 
-    // Puts acquire locks, and deletes release them. They have separate throttles, so that a release never waits behind
-    // a burst of new acquisitions.
+    // Locks are acquired with put requests and released with delete requests. Each kind has its own throttle, so that a
+    // release never waits behind a burst of new acquisitions.
     private final LockRequestThrottle puts;
     private final LockRequestThrottle deletes;
 

@@ -98,7 +98,7 @@ final class QueueBasedLeaderElection implements Election {
     /**
      * Runs the task, and interrupts it if the leadership is lost. That interrupt is cleared before this method returns.
      */
-    @SuppressWarnings("InterruptedInCatchBlock") // The flag may be cleared: the exception is then rethrown.
+    @SuppressWarnings("InterruptedInCatchBlock") // The interrupt flag is cleared only if the exception is rethrown.
     private static void runInterruptibly(AcquiredLockHandle hold, Task task) throws InterruptedException {
         Interrupter interrupter = new Interrupter();
         boolean taken = false;
@@ -156,7 +156,10 @@ final class QueueBasedLeaderElection implements Election {
         return watches.mirror(contest.queue, candidates::replace, candidates::change);
     }
 
-    /** A local copy of an election's queue, kept current by a watch, which reports each change of leader. */
+    /**
+     * A local copy of an election's queue. A watch keeps the copy up to date, and each change of leader is reported to
+     * a listener.
+     */
     private static final class Candidates {
         private final Consumer<Optional<String>> listener;
         private final Map<ByteString, KeyValue> byKey = new HashMap<>();

@@ -56,8 +56,8 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     /**
      * Returns the limit for {@link #usedBytes}. At this limit, writes that would grow the store are refused.
      *
-     * <p>The memory of client sessions is subtracted from the limit, but the limit never falls below a positive
-     * minimum. Otherwise, the sessions of crashed processes could block all writes, and deleting keys would not help.
+     * <p>The memory of client sessions reduces the limit, but never below a positive minimum. Without that minimum,
+     * sessions left by crashed processes could block all writes, even after all keys were deleted.
      */
     long limitBytes() {
         return Math.max(leastHistoryBytes(), stateBytes() - leastHistoryBytes());
@@ -76,18 +76,17 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
     }
 
     /**
-     * Returns the heap limit that applies to a new write. The write must wait if the history and the other writes in
-     * flight use more than this number of bytes.
+     * Returns how many heap bytes the revision history and the writes in flight may use before a new write has to wait.
      *
-     * @param cost the write's heap usage, as estimated by {@link WriteHeapCostEstimator}
+     * @param cost the new write's heap usage, as estimated by {@link WriteHeapCostEstimator}
      */
     long roomBeside(long cost, StoreState state) {
         return historyBytes(state) + (cost <= SMALL_BYTES ? leastHistoryBytes() : 0);
     }
 
     /**
-     * Returns the number of bytes that lock keys may still add after the store has reached its heap limit. This space
-     * is taken from the part of the heap that is normally kept free.
+     * Returns how many bytes the keys of locks may use beyond the store's heap limit, so that locks can still be
+     * acquired in a full store. These bytes come from the part of the heap that is normally kept free.
      */
     long lockRoomBytes() {
         return ownBytes() / 128;
@@ -116,7 +115,8 @@ record HeapBudget(long member, Heap heap, long sessionBytes, boolean alone, bool
 
     /** Describes the heap and its limit, as a clause for use in messages. */
     String describe() {
-        // For a replica on a host, name the host. The host's ID is the lower 32 bits of the replica's member ID.
+        // On a multi-group host, the message names the host instead of the replica. The host's ID is the lower 32 bits
+        // of the replica's member ID.
         String owner =
                 hosted ? "host " + Integer.toUnsignedString((int) member) : "node " + Long.toUnsignedString(member);
         return "the heap of " + owner + " has " + sizeOf(heap.maxBytes())

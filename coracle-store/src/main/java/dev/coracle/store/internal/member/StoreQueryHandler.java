@@ -23,9 +23,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Serves queries from a member's state. Those that take constant or logarithmic time run on the caller's thread, which
- * may be the applier thread. Other reads, watches and lock waiters each have their own {@link QueryWorker}, so that they do
- * not delay each other.
+ * Serves queries from a member's state. Queries that take constant or logarithmic time run on the caller's thread,
+ * which may be the applier thread. The rest run on three separate {@link QueryWorker}s, so that they do not delay each
+ * other: one for slow reads, one for watches, and one for lock waiters.
  */
 public final class StoreQueryHandler {
     private static final int FAR_REVISIONS = 1000;
@@ -51,7 +51,7 @@ public final class StoreQueryHandler {
         turns = new QueryWorker("waiters", LongPollKind.WAITERS.places(), threads, waiters, clock);
     }
 
-    /** Runs a query. The reply is a refusal if the query is invalid or the member is overloaded. */
+    /** Runs a query. If the query is invalid or the member is overloaded, the query is refused. */
     CompletableFuture<StoreResponse> answer(StoreState state, Request request, Duration timeLeft) {
         try {
             if (request instanceof Request.AwaitTurn turn) {
@@ -142,13 +142,13 @@ public final class StoreQueryHandler {
         for (StoreState state = first; ; state = waiters.state()) {
             StoreResponse.Changes changes = WatchEventPageReader.read(state, span, cursor, false);
             Request.Cursor next = changes.next();
-            // An earlier reply may have contained only a part of a revision's events. The client's watch buffers those
-            // events until it learns that the revision is complete. So reply as soon as the cursor passes that
-            // revision, even with no new events.
+            // The previous reply may have ended in the middle of a revision. The client then buffers that revision's
+            // events until it learns that there are no more. So reply as soon as the scan has passed that revision,
+            // even with no new events.
             boolean endsRevision = cursor.skip() > 0 && next.revision() > cursor.revision();
-            // If the scan has skipped many revisions without finding an event, reply now with the new cursor instead of
-            // waiting for changes. An attempt to wait might be refused, and the watch would then have to scan those
-            // revisions again.
+            // If the scan has skipped many revisions without finding an event, reply now so that the client learns the
+            // new cursor. Waiting for changes instead could fail with an overload, and the client's retry would then
+            // scan those revisions again.
             boolean hasComeFar = next.revision() - from.revision() > farRevisions(state.history());
             if (!changes.events().isEmpty() || next.revision() <= state.revision() || endsRevision || hasComeFar) {
                 answer.complete(changes);
@@ -169,9 +169,9 @@ public final class StoreQueryHandler {
     }
 
     /**
-     * Returns how many revisions without a matching event a watch may skip before it is sent an empty reply. That reply
-     * advances the watch's cursor. Once the history has been compacted, the result is at most a quarter of the
-     * history's length, so that a compaction does not overtake the cursor.
+     * Returns how many revisions without a matching event a watch may skip before it is sent an empty reply, which
+     * advances its cursor. If the history has ever been compacted, the result is at most a quarter of the history's
+     * length. This keeps the next compaction from dropping the revision at the cursor.
      */
     private static long farRevisions(RevisionHistory history) {
         return history.compacted() == 0
@@ -179,7 +179,7 @@ public final class StoreQueryHandler {
                 : Math.min(FAR_REVISIONS, (history.newest() - history.oldest()) / 4);
     }
 
-    /** Ends the waits and fails the queries whose time has expired. */
+    /** Ends expired long-poll waits, and fails the queries whose deadline has passed. */
     void expire() {
         turns.expire();
         watches.expire();

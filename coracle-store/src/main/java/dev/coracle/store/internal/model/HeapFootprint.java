@@ -7,9 +7,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An estimate of the heap usage of a part of the state, for any JVM configuration. Unlike the sizes that count against
- * the store's limits, it does not affect {@code apply} and is not in snapshots, so it may change between versions.
- * {@code FootprintTest} checks the estimates by measurement.
+ * An estimate of the heap usage of a part of the store's state, for any JVM configuration. The estimate may change
+ * between versions, because it neither affects the result of a command nor is stored in snapshots.
+ * {@code FootprintTest} compares the estimates with measurements.
  *
  * @param narrow the size in bytes with compressed references
  * @param wide the size in bytes without compressed references
@@ -29,8 +29,8 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     private static final HeapFootprint LEASE_NODE = objects(40, 56);
 
     /**
-     * The heap usage of a {@link KeyTree}'s nodes per entry, in the worst case that every node has the minimum number
-     * of entries.
+     * One entry's share of the heap that a {@link KeyTree}'s nodes use. It assumes the worst case, in which every node
+     * has the minimum number of entries.
      */
     private static final HeapFootprint PLACE = objects(28, 38);
 
@@ -145,9 +145,9 @@ public record HeapFootprint(long narrow, long wide, long padding) {
     }
 
     /**
-     * Returns the heap usage of the key tree nodes that are copied in order to apply the events. The history retains a
-     * version of the tree only every few events. A node that is copied repeatedly between two retained versions
-     * survives only once, so its size is divided among the events in between.
+     * Returns the heap usage of the nodes that the immutable key tree copies when the events are applied. The history
+     * retains only one version of the tree per group of events. Only the last copy of a node within a group stays on
+     * the heap, so its size is divided among the group's events.
      */
     private static HeapFootprint ofPaths(List<Event> events, int keys) {
         long sharing = Math.max(events.size(), RevisionHistory.EVENTS_PER_DERIVED_TREE);

@@ -21,8 +21,8 @@ final class KeyBackingArrayAccessor extends ByteOutput {
     }
 
     /**
-     * Returns a key's bytes, which the caller must not modify. They are copied unless the key wraps exactly one array,
-     * as every decoded key does.
+     * Returns a key's bytes, which the caller must not modify. If the key is backed by one whole array, as every
+     * decoded key is, that array is returned. Otherwise, the result is a copy.
      */
     static byte[] of(ByteString key) {
         KeyBackingArrayAccessor bytes = new KeyBackingArrayAccessor(key.size());

@@ -16,7 +16,7 @@ public record LeaseState(
         long id, long ttlMillis, long leftMillis, long stamp, boolean ownedByKey, TreePSet<ByteString> keys) {
     private static final TreePSet<ByteString> NO_KEYS = TreePSet.empty(Span.ORDER);
 
-    /** Creates a lease without keys. */
+    /** Creates a lease with no keys attached. */
     public LeaseState(long id, long ttlMillis, long leftMillis, long stamp, boolean ownedByKey) {
         this(id, ttlMillis, leftMillis, stamp, ownedByKey, NO_KEYS);
     }

@@ -11,12 +11,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The retained revisions of the store, each with its keys and events. Instances behave as immutable: successive
- * histories share one array, and only the latest history appends to it, beyond the part that earlier ones can see.
+ * The retained revisions of the store, each with its keys and events. Instances are effectively immutable. Successive
+ * instances share one array, but an append writes only to a slot that no earlier instance reads.
  *
- * <p>Only a few revisions keep their key tree, because keeping every tree would burden the garbage collector. The trees
- * of the other revisions are rebuilt from the events on demand. Some of the rebuilt trees are cached, so that this work
- * is not repeated.
+ * <p>Only a few revisions keep their tree of keys and values, because keeping every tree would burden the garbage
+ * collector. The trees of the other revisions are rebuilt from the events on demand. Some of the rebuilt trees are
+ * cached, so that this work is not repeated.
  */
 public final class RevisionHistory {
     /**
@@ -26,8 +26,8 @@ public final class RevisionHistory {
     private static final int EVENT_OVERHEAD_BYTES = 600;
 
     /**
-     * The number of events between two revisions that permanently store their version of the key tree. The trees of the
-     * revisions in between are rebuilt on demand.
+     * The interval, in events, at which a revision permanently stores its tree of keys and values. The trees of the
+     * other revisions are rebuilt on demand.
      */
     private static final int EVENTS_PER_KEPT_TREE = 4096;
 
@@ -63,10 +63,9 @@ public final class RevisionHistory {
         final long padding;
 
         /**
-         * A lookup structure that lets watches skip irrelevant events, or null until it is first needed. Revisions are
-         * grouped into fixed-size blocks. For the first revision of a block, the structure covers the whole block. For
-         * any other revision, it covers only that revision. No locking is needed, because concurrent readers build
-         * equal structures.
+         * An index that lets watches skip irrelevant events, or null until it is first needed. If this revision is a
+         * multiple of {@code WatchEventIndex.REVISIONS}, the index covers that many revisions from here on. Otherwise,
+         * it covers only this revision. No locking is needed, because concurrent readers build equal indexes.
          */
         volatile @Nullable WatchEventIndex index;
 
@@ -85,8 +84,8 @@ public final class RevisionHistory {
         }
 
         /**
-         * Caches a rebuilt key tree for this revision, unless the revision already has a tree. Keeping the first tree
-         * makes concurrent readers continue from the same one, so the trees that they build next share nodes.
+         * Caches a rebuilt key tree for this revision, unless one is cached already. An existing tree is never
+         * replaced, so that the trees that concurrent readers derive from it share their nodes.
          */
         synchronized void keep(Keyspace derived) {
             if (keys == null) {
@@ -102,8 +101,8 @@ public final class RevisionHistory {
     private final Revision[] revisions;
 
     /**
-     * The heap usage of the events of {@code revisions[0]}. Unlike the events of later revisions, these events do not
-     * include the old values that they replaced.
+     * The heap usage of the events of {@code revisions[0]}. It is kept separately because these events, unlike later
+     * ones, do not hold the keys' previous values.
      */
     private final HeapFootprint first;
 
@@ -162,8 +161,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the size in bytes that counts toward the history's size limit. The oldest revision is not counted,
-     * because it can never be dropped.
+     * Returns the history's size in bytes, as counted against its size limit. The oldest revision is not counted,
+     * because the history must always keep at least one revision.
      */
     public long bytes() {
         return at(newest).total - at(oldest).total;
@@ -180,8 +179,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the revision up to which the history must be compacted, so that the remaining later revisions use at most
-     * {@code maxBytes} of heap. The result always drops at least one revision, unless the history has only one.
+     * Returns the lowest revision to compact to so that the revisions after it use at most {@code maxBytes} of heap.
+     * The result is always higher than the oldest revision, unless the history has only one.
      */
     public long firstWithin(long maxBytes, Heap heap) {
         return firstFrom(
@@ -189,9 +188,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the oldest revision that is not about to be dropped. That revision will still be retained after the
-     * history has grown by an eighth of {@code limitBytes}. If the history is not nearly full, the result is simply the
-     * oldest revision.
+     * Returns the oldest revision that will still be retained after the history has grown by another eighth of its size
+     * limit, {@code limitBytes}. Unless the history is nearly full, this is simply the oldest revision.
      */
     public long firstLasting(long limitBytes) {
         return firstFrom(oldest, revision -> at(newest).total - revision.total <= limitBytes - limitBytes / 8);
@@ -216,8 +214,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns a rough upper bound on the extra heap that is used by keeping a reference to {@code earlier}, an older
-     * version of this history. The extra heap is taken by the revisions that this version has since dropped.
+     * Returns a rough upper bound on the heap that a reference to {@code earlier}, an older version of this history,
+     * keeps from being freed. That heap holds the revisions that have been dropped since.
      */
     public long droppedSince(RevisionHistory earlier) {
         long dropped = revisions[0].sum().minus(earlier.revisions[0].sum()).atMost();
@@ -300,8 +298,8 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns the events of a revision, which must be in the history. Pass each through {@link #visible} before
-     * returning it to a client.
+     * Returns the events of a revision, which must be in the history. The caller must convert each event with
+     * {@link #visible} before sending it to a client.
      */
     public List<Event> eventsAt(long revision) {
         return at(revision).events();
@@ -320,8 +318,9 @@ public final class RevisionHistory {
     }
 
     /**
-     * Returns a {@code WatchEventIndex} that covers only the given revision. Returns null if the revision is the first
-     * in a fixed-size block of revisions, because it then stores the index for the whole block.
+     * Returns a {@code WatchEventIndex} that covers only the given revision. Returns null if the revision is a multiple
+     * of {@code WatchEventIndex.REVISIONS}, because the index stored at such a revision covers the following revisions
+     * too.
      */
     @Nullable
     WatchEventIndex indexOfOne(long revision) {
@@ -340,8 +339,8 @@ public final class RevisionHistory {
 
     /**
      * Returns an event in the form in which it may be sent to clients. If the event belongs to the oldest revision, the
-     * old value that it replaced is removed. Snapshots do not store those old values, so a member that was restored
-     * from a snapshot could not supply them.
+     * key's previous value is removed from it. Snapshots omit those values, so this makes all members return the same
+     * event, even after restoring a snapshot.
      */
     public Event visible(Event event) {
         return event.revision() == oldest ? event.withoutPrevious() : event;
@@ -385,9 +384,9 @@ public final class RevisionHistory {
     RevisionHistory compact(long revision) {
         RevisionHistory rest = new RevisionHistory(
                 revisions, first, placeOf(revision), revision, newest, true, newestKeys, eventsSinceTree);
-        // The shared array still references the dropped revisions. Copy the retained revisions to a new array once the
-        // dropped ones use more than an eighth as much heap as the retained ones. Use a sixteenth instead if the new
-        // oldest revision already has its key tree, because the copy then does not have to rebuild that tree.
+        // The shared array still references the dropped revisions. To free them, copy the retained revisions to a new
+        // array once the dropped ones use more than 1/8 as much heap as the retained ones. The threshold is 1/16 if the
+        // new oldest revision already has its key tree. Copying is cheaper then, because that tree need not be rebuilt.
         long kept = rest.compactable().atMost();
         long allowed = at(revision).keys == null ? kept / 8 : kept / 16;
         return footprint().atMost() - kept > allowed ? rest.withNewArray() : rest;

@@ -73,7 +73,7 @@ final class StoreStateBuilder {
         return events;
     }
 
-    /** Returns the IDs of the leases whose remaining time this request has set, and of the leases that it has ended. */
+    /** Returns the IDs of the leases that this request has created, renewed or ended. */
     List<Long> timedLeases() {
         return timedLeases;
     }
@@ -119,8 +119,8 @@ final class StoreStateBuilder {
     }
 
     private Result.Put put(Op.Put put) {
-        // Check the updated leases and not those from before the transaction, because an earlier operation may have
-        // ended a lease by removing its last key.
+        // Look up the lease in the current state, not in the state before the transaction. An earlier operation of the
+        // transaction may have ended the lease by removing its last key.
         if (put.lease() != 0 && !leases.containsKey(put.lease())) {
             throw StoreState.leaseNotFound(put.lease());
         }
@@ -231,8 +231,8 @@ final class StoreStateBuilder {
     }
 
     /**
-     * Returns an unused, positive, pseudorandom lease ID. It depends on the cluster ID, because a restored cluster
-     * reuses log indexes.
+     * Returns an unused, positive, pseudorandom lease ID, derived from the log index and the cluster ID. The log index
+     * alone would repeat earlier IDs after a restore.
      */
     private long unusedId() {
         long id = before.clusterId() + index * 0x9e3779b97f4a7c15L + ((long) timedLeases.size() << 32);
@@ -243,8 +243,8 @@ final class StoreStateBuilder {
     }
 
     /**
-     * Sets the remaining time of a lease, and records the index of the log entry that is being applied as the point
-     * from which that time counts.
+     * Sets a lease's remaining time. The time counts from the log entry that is being applied, so that entry's index is
+     * stored in the lease.
      */
     LeaseState stamp(LeaseState lease, long leftMillis) {
         LeaseState stamped = lease.withTime(leftMillis, index);

@@ -17,9 +17,8 @@ public final class WatchHistoryScan {
     private static final int NEAR_REVISIONS = 32;
 
     /**
-     * A revision with more than this number of events gets its own {@link WatchEventIndex}. Normally one index covers a
-     * fixed-size block of revisions. That is not always available, because the block may be incomplete or have too many
-     * events.
+     * A revision with more than this number of events gets its own {@link WatchEventIndex}. It is needed when the
+     * shared index for a range of revisions cannot be used, because the range is incomplete or has too many events.
      */
     private static final int FEW_EVENTS = 16;
 

@@ -149,8 +149,8 @@ public final class RealFiles implements AutoCloseable {
                     new DataOutputStream(out).writeLong(digest);
                 };
             } catch (Exception e) {
-                // Instead of throwing here, return a snapshot that fails when it is written. As in production, a failed
-                // checkpoint then fails only this snapshot, and the member keeps running.
+                // Do not throw here, because that would stop the member. Return a snapshot that throws when it is
+                // written, so that only this snapshot fails, as it would in production.
                 return out -> {
                     throw new IOException("the checkpoint after command " + pinned + " has failed: " + e, e);
                 };

@@ -16,13 +16,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records every booking of every account, and tracks which bookings must survive the operator's restores, recoveries
- * and deletions. Guarded by the {@link Audit}.
+ * Records every booking of every simulated bank account. Also tracks which bookings must still exist after the operator
+ * has restored, recovered or deleted groups. The {@link Audit} synchronizes all access.
  */
 final class Ledger {
     /**
-     * The value of {@link Life#moment} for a group that has lost no data since the last audit. A restore or recovery
-     * gives a group a different value. Groups with equal values must agree on the messages between them.
+     * The {@link Life#moment} of a group that has lost no data since the last audit. A moment identifies the point in
+     * time to which a restore or recovery has reset a group. Groups with the same moment must agree on which messages
+     * were delivered between them.
      */
     private static final int PRESENT = 0;
 
@@ -43,7 +44,7 @@ final class Ledger {
         final Map<String, Life> lastLives = new TreeMap<>();
 
         /**
-         * The number of {@link Life} objects that had been created when the backup finished. A new one is created
+         * How many group lifetimes ({@link Life} objects) had begun when the backup finished. A lifetime begins
          * whenever a group is created, restored or recovered.
          */
         int begun;
@@ -55,8 +56,8 @@ final class Ledger {
         boolean agrees;
 
         /**
-         * The {@link Life#moment} value that was assigned when the whole cluster was last restored from this backup.
-         * Groups that share this value were restored to the same point in time.
+         * The number that identifies this backup's point in time. It is assigned whenever the whole cluster is restored
+         * from this backup, and becomes the {@link Life#moment} of the restored groups.
          */
         int moment;
     }
@@ -70,8 +71,8 @@ final class Ledger {
     private final Map<Backup, Contents> backups = new HashMap<>();
 
     /**
-     * Maps each booking to the group in whose journal it first appeared. A group is a new {@code Life} after each
-     * restore or recovery.
+     * Maps each booking to the group in whose journal it first appeared. A restored or recovered group counts as a
+     * different group, with its own {@code Life}.
      */
     private final Map<Booking, Life> authors = new LinkedHashMap<>();
 
@@ -122,8 +123,8 @@ final class Ledger {
             life.isHeld = true;
             life.moment = ++moments;
         } else if (before != null && before.key > life.key) {
-            // A host is starting a replica from an earlier restore of this group, but the group has been restored again
-            // since. Leave the result of the newer restore in the map of current groups.
+            // This replica belongs to an older restore of the group, which a newer restore has since replaced. Do not
+            // make it the current group.
             return life;
         } else if (life.origin instanceof Change.Restore restore) {
             Contents contents = contentsOf(restore.backup());
@@ -143,8 +144,8 @@ final class Ledger {
     }
 
     /**
-     * Checks whether a restore has brought back a debit whose recipient no longer exists. This requires that the
-     * operator's check for lost messages has reported the recipient's group as deleted.
+     * Checks whether a debit was restored from a backup although its recipient has been deleted. A deletion counts only
+     * once the operator's check for lost messages has reported it.
      */
     boolean isRestoredForGoneGroup(Booking debit) {
         return !isCurrent(authorOf(debit))
@@ -157,8 +158,8 @@ final class Ledger {
     }
 
     /**
-     * Checks whether a booking was in the journal of a group that has since been deleted. The deletion counts only if
-     * the operator's check for lost messages has subsequently warned that it cannot check deleted groups.
+     * Checks whether a booking was in the journal of a group that has since been deleted. A deletion counts only once
+     * the operator's check for lost messages has warned about deleted groups.
      */
     boolean wasDeleted(Booking line) {
         Life author = authorOf(line);
@@ -181,8 +182,8 @@ final class Ledger {
             // The two resulting bookings are equal, so the audit cannot tell them apart and must ignore them.
             findings.excuse(line);
         }
-        // Skip the comparison while a deliberately faulty release is deployed, because that release may make arbitrary
-        // bookings before it is stopped. The next audit reads the journal as it finally turned out.
+        // Do not compare the journals while a deliberately faulty release is deployed, because that release may make
+        // arbitrary bookings before it is stopped. The next audit reads the resulting journal instead.
         if (!findings.isInTrial()) {
             compare(life, journal, Math.min(life.journal.size(), journal.size()) - 1);
         }

@@ -76,8 +76,8 @@ public final class CallTracker {
                     }
                 });
             } catch (BugException | BugError e) {
-                // The call threw instead of returning a future. This happens when a simulated bug hits the
-                // application's code that validates a command, because that code runs on the calling thread.
+                // The call threw instead of returning a future. Commands are validated on the calling thread, so this
+                // happens when a simulated bug makes the validation throw.
                 outcome.completeExceptionally(e);
             }
         });
@@ -131,8 +131,8 @@ public final class CallTracker {
     }
 
     /**
-     * Records that the named API method was called, so that tests can check which methods a simulation has covered.
-     * Unlike {@code watch}, this method does not check that the call ends in time.
+     * Records that the named API method was called, so that tests can check which methods a simulation has covered. The
+     * call's deadline is not checked.
      */
     public void note(String name) {
         made.add(name);

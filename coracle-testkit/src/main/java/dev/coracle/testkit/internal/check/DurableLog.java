@@ -8,8 +8,8 @@ import java.util.BitSet;
 import java.util.zip.CRC32C;
 
 /**
- * A member's log as it would be found after a power cut that loses all unsynced writes. A {@link WalReader} fills it for a single
- * member, and a {@link SharedLogReader} for a hosted one.
+ * A member's log as it would be found after a power cut that loses all unsynced writes. It is read with a
+ * {@link WalReader} for a standalone member, and with a {@link SharedLogReader} for a replica on a multi-group host.
  */
 public final class DurableLog {
     /** Receives each log entry that has become durable. */
@@ -22,7 +22,10 @@ public final class DurableLog {
          */
         default void onSegmentWithoutState(String segment) {}
 
-        /** Reports that a durable file of a host refers to another file that is missing or damaged. */
+        /**
+         * Reports that a synced file of a host's shared log refers to data that would be missing or damaged after a
+         * power cut.
+         */
         default void onMissing(String text) {}
     }
 

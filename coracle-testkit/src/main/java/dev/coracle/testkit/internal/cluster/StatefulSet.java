@@ -36,7 +36,10 @@ public final class StatefulSet {
     /** The id of the cluster on each volume that holds a member, by host, as of the latest check. */
     private final Map<Integer, String> clusters = new HashMap<>();
 
-    /** The only pod that has lost its volume since the cluster was last fully healthy, or {@code NOBODY}. */
+    /**
+     * The pod that has lost its volume since the cluster was last fully healthy, or {@code NOBODY}. There is at most
+     * one such pod.
+     */
     private int victim = NOBODY;
 
     /** Whether a request to remove the member of the pod {@code victim} has been sent, and may still take effect. */

@@ -71,8 +71,8 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             waiting.call("resume-moves", () -> fleet.client().resumeMoves());
             waiting.untilNone("going back on machine " + machine, () -> {
                 warned.addAll(warningGroups());
-                // Some replicas refuse to run on the previous release, because the faulty release has led their group
-                // under the same version number. Repair those replicas.
+                // Repair the replicas that refuse to run after the rollback. They refuse because their group has had a
+                // leader that ran the faulty release, which has the same version number.
                 stoppedOn(machine).forEach(repairs::mend);
                 // Some replicas do not carry out their effects (events, messages and timers), because they started from
                 // a snapshot that the faulty release wrote. Replace those replicas.
@@ -82,8 +82,8 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
                 List<RaftStatus> unready = fleet.unready(machine);
                 if (unready.toString().contains("start the previous one")
                         && stoppedOn(machine).isEmpty()) {
-                    // The host is unready because one of its replicas computed wrong effects, but that replica has
-                    // since moved to another host. A restart is therefore enough to make this host ready.
+                    // The host is unready because a replica computed wrong events, messages or timers. That replica has
+                    // since moved to another host, so a restart makes this host ready.
                     fleet.restart(machine);
                 }
                 return unready;
@@ -102,9 +102,9 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
      * timers. Checks that no replica becomes ready if that has happened.
      */
     private void tryOnNewReplicas(int machine, Release wrong, SplittableRandom random) {
-        // Record each group's commit index, to check later that the effects of those entries have not changed. Record
-        // nothing if a faulty release was deployed before, because even the voters' effects may then differ from the
-        // digests in the log.
+        // Record each group's commit index, to check later that the committed entries still produce the same events,
+        // messages and timers. Skip this if a faulty release was deployed earlier, because even the existing voters may
+        // then fail that check.
         Map<String, Long> past = fleet.hadMistake()
                 ? Map.of()
                 : fleet.sightings().stream()
@@ -232,8 +232,8 @@ record Deployments(Site site, Fleet fleet, Groups groups, Waiting waiting, Repai
             fleet.machines().forEach(fleet::awaitReady);
             read(recipient);
             if (random.nextInt(3) == 0) {
-                // Sometimes recover the group from one replica right now, while the skipped entry is still in its log.
-                // A randomly scheduled recovery would rarely happen before the group's next snapshot.
+                // Sometimes test a recovery from a single replica while the skipped entry is still in the log. The
+                // randomly scheduled recoveries rarely test this, because a snapshot usually removes the entry first.
                 repairs.recover(recipient, random);
             }
             return entry.isPresent();

@@ -104,7 +104,7 @@ final class Fleet implements AutoCloseable {
         skips.add(entry);
     }
 
-    /** Starts all hosts as the first members of a cluster. */
+    /** Bootstraps a new cluster with all hosts as its initial members. */
     void found() {
         List<Member> members = machines().stream()
                 .map(machine -> Member.voter(machine + 1, site.address(machine)))
@@ -201,7 +201,7 @@ final class Fleet implements AutoCloseable {
         machines().stream().map(site::stop).toList().forEach(waiting::get);
     }
 
-    /** Wipes the data directories of all stopped hosts, and replaces the client. */
+    /** Wipes the data directories of all hosts, which must be stopped, and opens a new admin client. */
     void wipeAll() {
         machines().forEach(site::wipe);
         damaged.clear();

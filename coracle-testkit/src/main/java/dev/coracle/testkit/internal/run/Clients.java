@@ -236,7 +236,7 @@ final class Clients<C, R extends @Nullable Object, S extends StateMachine<C, R>>
                     () -> endOnce.accept(() -> recordFailure(operation, false)));
         }
 
-        @SuppressWarnings("NullAway") // result.value() is null only if R is nullable.
+        @SuppressWarnings("NullAway") // The value is null only if the result type R is nullable.
         private void recordResult(int operation, Numbered<R> result) {
             lastSucceeded = true;
             history.ok(operation, result.value(), processes.time().toNanos());

@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 abstract class FinalScenarios {
     /**
-     * A waiting time that is long enough for all members to connect to each other. On connecting, each member records
-     * the identity of the other's data directory, which later lets it detect a copy of that directory.
+     * A time that is long enough for all members to connect to each other. A member can detect a copy of a peer's data
+     * directory only after the original has connected to it.
      */
     static final Duration SETTLING_TIME = Duration.ofSeconds(3);
 

@@ -38,9 +38,9 @@ final class HostScenarios extends FinalScenarios {
     }
 
     /**
-     * Gives a host its original disk back after it has run on a copy, and clears the host's recorded start failure. The
-     * host often fails to start because it detects the copy. If that failure stayed on record, the simulated operator
-     * would discard the original disk.
+     * Gives a host its original disk back after it has been started on a copy. That start often fails, because the copy
+     * is detected. This method clears the recorded failure, which would make the simulated operator discard the
+     * original disk.
      */
     @Override
     void putBack(int host, SimDisk original) {
@@ -59,8 +59,8 @@ final class HostScenarios extends FinalScenarios {
     @Override
     void rebuildFromSurvivor(int host) throws IOException, StartException, StorageException {
         if (cluster.hostedGroups().stream().anyMatch(group -> !group.skips().isEmpty())) {
-            // Some groups have commands that throw and are being skipped. A surviving host's log may still contain
-            // those commands, and the new cluster is not configured to skip them. So use a backup instead.
+            // Use a backup instead of a surviving host, because the cluster is configured to skip some commands that
+            // throw. The survivor's log may still contain those commands, and the new cluster would not skip them.
             rebuildFromBackup(host);
             return;
         }

@@ -61,8 +61,8 @@ final class RollingMaintenance {
     /** Performs the maintenance. The cluster must be healthy beforehand, and the caller must repair it afterward. */
     void run() {
         List<Integer> voters = operator.voters();
-        // Skip the maintenance if a restart could stop a replica, because it has a damaged file or its log has a
-        // command that throws. The status checks that guide the maintenance cannot predict such a failure.
+        // Skip the maintenance if a replica could fail on restart, because of a damaged file or a logged command that
+        // throws. The status checks that guide the maintenance cannot predict such a failure.
         if (voters.size() < 3
                 || !voters.stream().allMatch(operator::hasIntactDisk)
                 || cluster.hostedGroups().stream()
@@ -80,8 +80,7 @@ final class RollingMaintenance {
         int first = random.nextInt(voters.size());
         for (int i = 0; i < MAX_HOSTS; i++) {
             // If one group was deliberately stopped on all hosts, replace only the first host's volume. The stopped
-            // group cannot copy its log to the new volume, so the safety check would rightly refuse a second
-            // replacement.
+            // group cannot copy its log to the new volume, so canStop would correctly refuse to replace a second one.
             maintain(voters.get((first + i) % voters.size()), replaces && (i == 0 || !besideStoppedGroup));
         }
         voters.forEach(this::awaitReady);
@@ -145,8 +144,7 @@ final class RollingMaintenance {
             }
         }
         if (random.nextBoolean()) {
-            // Stall one replica for a while. This simulates a replica with a large state, which is still loading after
-            // the host has started.
+            // Stall one replica for a while, as if it were still loading a large state after its host has started.
             processes.host(host).stallGroup(anyGroup().name());
             processes.after(
                     Timing.REQUEST_TIMEOUT.multipliedBy(random.nextInt(1, 10)),
@@ -169,7 +167,8 @@ final class RollingMaintenance {
     }
 
     /**
-     * Polls until a condition holds. Meanwhile restarts any host whose start has failed, as a process supervisor would.
+     * Polls until a condition holds. While waiting, restarts any host whose start has failed, as a process supervisor
+     * would.
      */
     private void await(String otherwise, BooleanSupplier condition) {
         Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);

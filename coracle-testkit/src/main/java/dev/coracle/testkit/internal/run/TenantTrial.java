@@ -87,8 +87,8 @@ final class TenantTrial {
 
     /**
      * Whether a disk was damaged or a host was removed. If so, one of this trial's groups may have lost its majority.
-     * The simulated operator protects only the groups that hosts declare at startup, and not those that are created at
-     * run time.
+     * This trial creates its groups at run time, and the simulated operator preserves the majority only of groups that
+     * are declared at startup.
      */
     private boolean mayHaveLostMajorities;
 
@@ -105,8 +105,8 @@ final class TenantTrial {
         this.ledger = ledger;
         this.random = random;
         cluster.setAtCreatedGroup((host, replica, machine) -> {
-            // Keep the hosts' wall clocks in sync. A message that is returned to its sender is delivered by a timer,
-            // and timers follow the wall clock of whichever host is the leader.
+            // Keep the hosts' wall clocks in sync. Returning a message to its sender relies on a timer, which fires
+            // according to the wall clock of the current leader's host.
             processes.host(host).synchronizeCalendar();
             ((Tenant) machine).onStart(replica);
         });
@@ -158,8 +158,8 @@ final class TenantTrial {
         CompletableFuture<?> created = random.nextBoolean() && started.equals(cluster.host(host))
                 ? cluster.call(host, "RaftHost.create/2", () -> started.create(name, type))
                 : call("create/2", client -> client.create(name, type));
-        // Write to the new group through every host. This tests hosts that are partitioned, and may still run a deleted
-        // group with the same name.
+        // Write to the new group through every host. This also tests any partitioned host that still runs an earlier,
+        // deleted group with the same name.
         onSuccess(created, done -> IntStream.range(0, processes.hosts()).forEach(each -> put(handle(each, name))));
     }
 
@@ -350,8 +350,8 @@ final class TenantTrial {
     private <T extends @Nullable Object> CompletableFuture<T> call(
             String name, Function<HostClient, CompletableFuture<T>> request) {
         if (over || random.nextInt(8) == 0) {
-            // Replace a client that has never had a response, because the only host that it knows may be permanently
-            // gone.
+            // Replace the client if it has never received a response. It then knows only one host, which may be
+            // permanently gone.
             remote.discardIfUnanswered();
         }
         HostClient client = remote.get();
@@ -363,9 +363,9 @@ final class TenantTrial {
         cluster.calls().onEnd(call, next, failure -> {});
     }
 
-    // ---- after the faults
+    // ---- final checks
 
-    /** Reads all tenants, requires that each message has arrived or was returned, and deletes them. */
+    /** Reads and deletes all tenant groups. Checks that each message was either delivered or returned to its sender. */
     void end() {
         over = true;
         await(() -> cluster.calls().pending().stream()

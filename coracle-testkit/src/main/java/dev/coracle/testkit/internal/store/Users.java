@@ -156,8 +156,9 @@ public final class Users {
         } catch (RaftException e) {
             context.note(user + " is told " + e.kind() + ", " + e.certainty() + ": " + e.getMessage());
         } catch (StoreException e) {
-            // The error FUTURE_REVISION is acceptable if the cluster was restored during the operation. A restored
-            // cluster takes its revisions from its wall clock, so they may be lower than those that the client saw.
+            // FUTURE_REVISION is acceptable if the cluster was restored during the operation. A restored cluster
+            // derives its revision numbers from the wall clock, so its current revision may be lower than one that the
+            // client saw earlier.
             boolean wentBack = user.generation.isOver && e.kind() == StoreException.Kind.FUTURE_REVISION;
             if (!REFUSALS.contains(e.kind()) && !wentBack) {
                 context.violated(Invariant.STORE_CONTRACT, user + " is refused: " + e.getMessage());

@@ -180,7 +180,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Sets whether the acknowledgments of messages delivered to a group are lost. The messages themselves still arrive.
+     * Sets whether the network drops the acknowledgments for messages that other groups send to the given group. The
+     * messages themselves still arrive.
      */
     public void setReceiptsLost(long clusterId, boolean areLost) {
         calls.setReceiptsLost(clusterId, areLost);

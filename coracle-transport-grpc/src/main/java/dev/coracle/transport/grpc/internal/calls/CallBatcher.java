@@ -44,14 +44,17 @@ public final class CallBatcher {
         this.frames = frames;
     }
 
-    /** Returns the effective frame size limit: the configured limit, but at least the size of a full batch. */
+    /**
+     * Returns the effective frame size limit, which is the larger of {@code maxFrameBytes} and
+     * {@code CallPart.FRAME_BYTES}.
+     */
     public static int frameLimit(int maxFrameBytes) {
         return Math.max(maxFrameBytes, CallPart.FRAME_BYTES);
     }
 
     /**
-     * Queues responses for sending. If the calling thread is running a {@link Burst}, a batch of work whose output is
-     * flushed once, the responses are sent when that batch ends.
+     * Queues responses for sending. If the calling thread is inside a {@link Burst}, which collects output to flush it
+     * together, sending is deferred until the burst ends.
      *
      * @param alone true if no other response is expected soon. The calling thread then sends the responses itself,
      *     instead of waking another thread

@@ -12,8 +12,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 
 /**
- * An interceptor that detects a {@link LinkageError} among the causes of a call's status, where it would otherwise look
- * like a broken connection.
+ * An interceptor that checks whether a call has failed because of a {@link LinkageError}, which indicates incompatible
+ * libraries. Without this check, the failure would look like a broken connection.
  */
 record LinkageWatch(NetworkThreads threads) implements ClientInterceptor {
     @Override

@@ -34,7 +34,10 @@ public final class SharedSocket extends NioSocketChannel {
                         new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES));
     }
 
-    /** Writes as much as possible without blocking. Must not be called while the channel has queued writes. */
+    /**
+     * Writes as many bytes as the socket accepts without blocking. Must not be called while Netty has queued writes for
+     * this channel.
+     */
     void write(ByteBuffer source) throws IOException {
         javaChannel().write(source);
     }

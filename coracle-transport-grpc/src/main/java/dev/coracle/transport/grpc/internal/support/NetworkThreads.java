@@ -30,7 +30,7 @@ public final class NetworkThreads {
 
     public final EventLoopGroup eventLoops;
 
-    /** Serves the accepted gRPC connections. It may be the same as {@link #eventLoops}. */
+    /** The event loops that serve incoming gRPC connections. This may be the same group as {@link #eventLoops}. */
     public final EventLoopGroup grpcLoops;
 
     /** The pool that runs the handlers of incoming requests. Application code may block its threads. */
@@ -46,8 +46,8 @@ public final class NetworkThreads {
     public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
 
     /**
-     * Whether responses to requests that were sent in a batch are delivered directly on the network event loops. If
-     * false, their futures are completed on the {@code replies} pool.
+     * Whether the futures of batched requests are completed directly on the network event loops, rather than on the
+     * {@code replies} pool.
      */
     public volatile boolean completesBundlesInline;
 
@@ -121,14 +121,17 @@ public final class NetworkThreads {
         }
     }
 
-    /** Returns the library incompatibility that prevents further calls, or null if there is none. */
+    /**
+     * Returns an exception that explains why incompatible gRPC or Netty libraries prevent all calls, or null if they do
+     * not.
+     */
     public @Nullable IllegalStateException linkageFailure() {
         return linkageFailure;
     }
 
     /**
-     * Processes all requests or responses that arrived in one frame. The work runs as a {@code Burst}, which defers the
-     * resulting output and flushes it once at the end. Called on an event loop.
+     * Runs {@code work}, which processes all requests or responses that arrived in one frame. Its output is collected
+     * in a {@code Burst}, and flushed once at the end. Called on an event loop.
      *
      * @param pool the executor that runs the work. If null, the work runs on the calling thread, and must not block
      */
@@ -149,7 +152,9 @@ public final class NetworkThreads {
         }
     }
 
-    /** Schedules a task that fails a call. It runs at the deadline, or earlier in {@link #close}. */
+    /**
+     * Schedules the task that fails a call when it times out. If {@link #close} is called first, the task runs then.
+     */
     public ScheduledFuture<?> atDeadline(long leftNanos, Runnable expire) {
         return timer.schedule(() -> control.execute(expire), leftNanos, TimeUnit.NANOSECONDS);
     }
@@ -164,8 +169,8 @@ public final class NetworkThreads {
             Future<?> unused = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
         }
         groups.forEach(group -> Waiting.upTo(timeoutMillis / groups.size(), group.terminationFuture()::await));
-        // Run the remaining timeout tasks now, so that all pending calls fail. A call can still be pending here if its
-        // reply is queued behind a blocked thread.
+        // Run the remaining timeout tasks now, so that all pending calls fail. A call is still pending here if, for
+        // example, the thread that should deliver its reply is blocked.
         List.copyOf(timer.getQueue()).forEach(Runnable::run);
         timer.shutdownNow();
     }

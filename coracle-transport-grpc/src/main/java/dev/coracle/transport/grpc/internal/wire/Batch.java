@@ -20,7 +20,7 @@ import java.util.List;
  *     otherwise 0
  */
 public record Batch(long group, List<Message> messages, List<byte[]> notes, long noteSender, long noteReceiver) {
-    /** Creates a batch that does not name the sender and receiver of its notes. */
+    /** Creates a batch whose {@code noteSender} and {@code noteReceiver} are 0. */
     public Batch(long group, List<Message> messages, List<byte[]> notes) {
         this(group, messages, notes, 0, 0);
     }

@@ -35,8 +35,8 @@ public final class Statuses {
     public static CallException toException(Status status, boolean refused, boolean sent, String address) {
         String text = address + ": " + text(status);
         if (refused) {
-            // All releases use this status code and message prefix for a wrong cluster, so both are part of the
-            // protocol.
+            // Do not change this status code or these prefixes. All releases use them to say that the caller has
+            // reached the wrong cluster.
             if (status.getCode() == Status.Code.FAILED_PRECONDITION
                     && (text(status).startsWith("cluster: it is ")
                             || text(status).startsWith(OTHER_KIND))) {
