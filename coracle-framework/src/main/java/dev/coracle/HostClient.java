@@ -160,8 +160,8 @@ public final class HostClient implements AutoCloseable {
          * Sets the maximum total size, in bytes, of in-flight requests to all groups. The default is 64 MiB. A single
          * group may use a quarter of the capacity that the other groups are not using.
          *
-         * <p>If the value is less than 16 times the largest {@link GroupType#maxEntryBytes} of the groups in use, the
-         * client uses that larger limit instead.
+         * <p>The effective limit is never less than 16 times the largest {@link GroupType#maxEntryBytes} of the groups
+         * in use.
          */
         public Builder maxPendingBytes(long value) {
             if (value <= 0) {
@@ -254,8 +254,8 @@ public final class HostClient implements AutoCloseable {
     public <C, R extends @Nullable Object> Shards<C, R> shards(String name, GroupType<C, R, ?> type) {
         KnownShards known = knownShards.get(name);
         if (known != null && known.isDeleted().getAsBoolean()) {
-            // At least one shard of the cached set has been deleted. Remove the whole set from the cache, although the
-            // clients of the other shards may not have noticed the deletion yet.
+            // At least one of the cached shards has been deleted. Shards are deleted together, so remove them all from
+            // the cache.
             forget(name);
         } else if (known != null && known.type().equals(type)) {
             return (Shards<C, R>) known.shards();
@@ -361,11 +361,11 @@ public final class HostClient implements AutoCloseable {
     }
 
     /**
-     * Rebuilds a group that has lost its majority like {@link #recover(String)}, and reports the last of the group's
-     * emitted events that the recovery preserved. <b>Acknowledged commands may be lost.</b>
+     * Rebuilds a group that has lost its majority, as {@link #recover(String)} does. Also reports the last emitted
+     * event that survived the recovery. <b>Acknowledged commands may be lost.</b>
      *
      * @param onLastEvent receives that event before the future completes. It is not called if the group uses no events,
-     *     messages or timers, or if the hosts run release 4d560711
+     *     messages or timers, or if the hosts run the older Coracle release 4d560711
      * @return a future that completes with a description of the recovery
      */
     public CompletableFuture<GroupRecovery> recover(String group, Consumer<LastEvent> onLastEvent) {

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 public record World(Clock clock, Disk disk, RandomGenerator random, Threads threads, Networks networks) {
     /** The kind of tasks that a {@link Worker} runs. A host chooses the worker's thread pool by its purpose. */
     public enum Purpose {
-        /** Tasks that may wait for the disk. This is the default. */
+        /** Tasks that may block on disk I/O. This is the default purpose of a worker. */
         BLOCKING,
 
         /** Short tasks that must run on time even while state machines or listeners block. */
@@ -213,8 +213,8 @@ public record World(Clock clock, Disk disk, RandomGenerator random, Threads thre
      */
     public interface Pools extends AutoCloseable {
         /**
-         * Returns the thread provider for one group. Its workers can be used immediately, but its {@link Threads#run}
-         * method may be called only after {@link #start}.
+         * Returns the thread provider for one group. The provider's workers can be used immediately. Its
+         * {@link Threads#run} method may be called only after this object's {@link #start} method.
          *
          * @param group the group's name
          * @param reserved true to give the group a dedicated thread for applying commands, and further threads that

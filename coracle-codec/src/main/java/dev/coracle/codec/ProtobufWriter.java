@@ -168,8 +168,8 @@ public final class ProtobufWriter {
     }
 
     /**
-     * Merges a finished writer that {@link #with} created back into this writer. Adds the bytes that it measured, and
-     * continues from its position in the list of nested message lengths.
+     * Merges a finished writer back into this one. {@code inner} must come from {@link #with}. This writer adds the
+     * size that {@code inner} measured, and takes over its position in the list of nested message lengths.
      */
     void add(ProtobufWriter inner) {
         size += inner.size;

@@ -84,9 +84,9 @@ abstract class RaftFormat implements MessageCodec {
         }
 
         /**
-         * Returns the encoded size of an entry in this format, or -1 if the size cannot be derived from
-         * {@link Entry#encodedSize}. {@code encodedSize} always counts the term and index fields, and never counts the
-         * type field of a {@code NORMAL} entry. This format may write a different set of fields.
+         * Returns the encoded size of an entry in this format, derived from {@link Entry#encodedSize}. That method
+         * always counts the term and index fields, but never the type field of a {@code NORMAL} entry. Returns -1 if
+         * this format may omit a field that the method counts.
          */
         @Override
         int knownSize(Entry entry) {

@@ -66,7 +66,8 @@ final class ClusterTable {
     static List<String> align(List<List<String>> rows) {
         int[] widths = new int[rows.get(0).size()];
         rows.forEach(row -> {
-            // The last cell of a short row may span the remaining columns, so it does not affect the widths.
+            // In a row with fewer cells than the header, the last cell spans the remaining columns. Ignore that cell
+            // when computing the column widths.
             int cells = row.size() == widths.length ? row.size() : row.size() - 1;
             for (int i = 0; i < cells; i++) {
                 widths[i] = Math.max(widths[i], row.get(i).length());

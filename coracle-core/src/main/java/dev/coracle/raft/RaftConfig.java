@@ -136,7 +136,10 @@ public final class RaftConfig {
 
         private Builder() {}
 
-        /** Sets the server's unsigned ID, which must not be {@link RawNode#NONE} or one of the two thread IDs. */
+        /**
+         * Sets the server's unsigned ID. It must not be one of the reserved IDs {@link RawNode#NONE},
+         * {@code RawNode.APPEND_THREAD} and {@code RawNode.APPLY_THREAD}.
+         */
         public Builder id(long value) {
             id = value;
             return this;
@@ -231,8 +234,8 @@ public final class RaftConfig {
         }
 
         /**
-         * Sets the maximum size of the proposed data on a leader that has not been applied yet. Further proposals are
-         * dropped. The default, 0, means no limit.
+         * Sets the maximum total size of the proposals that a leader has accepted but not yet applied. Proposals beyond
+         * this limit are dropped. The default, 0, means no limit.
          */
         public Builder maxUncommittedSize(long value) {
             maxUncommittedSize = value;

@@ -175,7 +175,8 @@ final class Unstable {
             append(entries, size());
         } else if (from <= offset) {
             log.info("replace the unstable entries from index %d", from);
-            // The new entries also replace persisted entries, so restart the unstable part at their first index.
+            // The new entries start at or before the first unstable entry. Discard all unstable entries, and keep only
+            // the new ones.
             array = NOTHING;
             start = 0;
             end = 0;

@@ -51,19 +51,22 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
     }
 
     /**
-     * A request that has a second form for leaders of earlier releases. For Coracle's own modules; applications do not
-     * need this interface.
+     * A request that can be converted to an older format, for a leader that runs an earlier release. For Coracle's own
+     * modules; applications do not need this interface.
      *
      * @param <C> the type of the requests
      */
     interface Downgradable<C> {
-        /** Returns the request to send instead if the leader reports that this request has unknown fields. */
+        /**
+         * Returns this request in the older format. The result is sent if the leader rejects this request for having
+         * unknown fields.
+         */
         C forOlderLeader();
     }
 
     /** A request that has a name for traces. For Coracle's own modules; applications do not need this interface. */
     interface Named {
-        /** Returns the simple name of the application's class that this request carries. */
+        /** Returns the simple class name of the application's command or query in this request. */
         String className();
     }
 
@@ -91,10 +94,13 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         /** Returns the time of the member's monotonic clock, in nanoseconds. */
         long nanoTime();
 
-        /** Returns a random ID that no member has returned before, not even before a restore. */
+        /** Returns a new random ID that is unique across all members, even after a restore from a backup. */
         UUID uniqueId();
 
-        /** Returns an executor that runs each task on a thread that the member does not need, and queues no task. */
+        /**
+         * Returns an executor for tasks that may block. It never queues a task, and never uses a thread that the member
+         * needs for its own work.
+         */
         Executor blockingExecutor();
 
         /** Requests that {@link #decide} be called soon if this member is the leader. Does not block. */
@@ -180,21 +186,21 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
         boolean isHeld();
 
         /**
-         * Returns the group's remaining capacity for outgoing events and messages, in bytes. The framework does not
-         * enforce this limit for the proposed command, so the state machine must stay within it.
+         * Returns how many more bytes of outgoing events and messages the group can store. The command that
+         * {@code decide} returns must stay within this amount, because the framework does not check it.
          */
         long roomBytes();
 
         /**
          * Returns true if the backlog of received but unprocessed messages ({@link #receivedBytes}) has reached its
-         * limit. In that case, the state machine should send new messages only while it processes messages from that
+         * limit. The state machine should then send new messages only as a result of processing a message from that
          * backlog.
          */
         boolean hasReceivedTooMuch();
 
         /**
          * Returns the fraction of the group's replicas, from 0 to 1, whose state machines have responded to a liveness
-         * probe in the last few seconds. Probes are sent only when this method is called.
+         * probe in the last few seconds. Calling this method is what triggers the probes.
          */
         double respondingPart();
 
@@ -236,8 +242,8 @@ public interface DecidingStateMachine<C, R extends @Nullable Object> extends Act
      * modules; applications do not need this type.
      *
      * @param timers the number of pending timers
-     * @param firstTimerMillis a lower bound for the earliest due time of the timers, in milliseconds since the epoch,
-     *     ignoring failed or paused timers. Once this time has passed, the next batch must raise the bound
+     * @param firstTimerMillis a time before which no timer is due, in milliseconds since the epoch, ignoring failed or
+     *     paused timers. Once this time has passed, the next command from {@code decide} must advance it
      * @param keys the number of stored idempotency keys
      * @param parked the number of failed or paused timers and messages, reported as {@link EffectsStatus#parked}
      * @param waitingMessages the number of received messages that have not run yet, reported as

@@ -43,9 +43,9 @@ public final class LastEvent {
      * Returns the index of the last log entry that was known to be committed when the group was restored or recovered.
      *
      * <p>After a restore, this index is not lower than the index of {@link #id}. After a recovery it can be lower,
-     * because a recovery also keeps the surviving member's uncommitted entries. The old cluster may have replaced those
-     * entries with entries of a higher term. If so, consumers that saw the replacements will wrongly discard the events
-     * and messages of the kept entries as duplicates.
+     * because a recovery also keeps the surviving member's uncommitted entries. Before it failed, the old cluster may
+     * have committed different entries at those indexes, with a higher term. A consumer that received events or
+     * messages from those other entries will wrongly discard the ones from the kept entries as duplicates.
      */
     public long committedIndex() {
         return committedIndex;

@@ -165,8 +165,8 @@ final class ClusterHealth {
     }
 
     /**
-     * Returns whether a host's problem is only a warning of a working replica, for example about a failing publisher.
-     * The status page marks the group for such a warning, and not the host that happens to lead the group.
+     * Returns whether a problem that a host reports is only a warning from a working replica, for example about a
+     * failing publisher. The status page shows such a warning on the group, not on the host that happens to lead it.
      */
     private static boolean isGroupWarning(String problem) {
         return (Phrase.REPLICA_WARNS.isIn(problem) || Phrase.MORE_REPLICAS_WARN.isIn(problem))

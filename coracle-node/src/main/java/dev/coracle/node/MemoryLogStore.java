@@ -39,8 +39,8 @@ public final class MemoryLogStore implements LogStore {
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
     /**
-     * A sequence of log entries and their terms. It starts at the beginning of the log, at the point of the last
-     * compaction, or after a snapshot from the leader.
+     * A contiguous range of log entries and their terms. The range starts at the beginning of the log, at the last
+     * compaction point, or after a snapshot from the leader.
      */
     private static final class History {
         private final TermIndex terms;

@@ -96,8 +96,7 @@ final class Race {
             call(runner, cell, LEAD_IN);
         }
         Sample sample = call(runner, cell, Duration.ofSeconds(plan.seconds()));
-        // With a fixed number N of requests in flight, require at least N responses. A rate computed from fewer would
-        // be meaningless.
+        // If the load keeps N requests in flight, require at least N responses. Fewer are too few to compute a rate.
         boolean isClosedLoop = cell.load().arrival() == Load.Arrival.IN_FLIGHT && cell.contestant() != Contestant.DISK;
         if (sample.answered() < (isClosedLoop ? cell.load().amount() : 1)) {
             throw new TrialException(

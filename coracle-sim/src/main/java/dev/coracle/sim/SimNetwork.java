@@ -99,7 +99,7 @@ public final class SimNetwork {
         return trace;
     }
 
-    /** Returns the checker of the terms and votes in the nodes' messages. */
+    /** Returns the checker that validates the terms and votes in the messages that nodes send. */
     Promises promises() {
         return promises;
     }

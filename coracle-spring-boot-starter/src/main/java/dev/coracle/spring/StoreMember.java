@@ -5,11 +5,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A holder for the store's Raft member. The member is not a {@code Raft} bean itself, because it would be mistaken for
- * the application's own member.
+ * A bean that holds the store's Raft member. The member is not exposed as a {@code Raft} bean, because it would be
+ * mistaken for the application's own member.
  *
- * @param raft the member, or null if this process is only a client or the store runs on a host, which has its own
- *     health check
+ * @param raft the member. It is null if this process is only a client, or if the store runs on a host, because a host
+ *     has its own health check
  * @param hosted whether the store is a group of this process's host
  */
 record StoreMember(@Nullable Raft<?, ?, ?> raft, boolean hosted) {

@@ -23,8 +23,8 @@ final class StoreRequested implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
         Environment environment = context.getEnvironment();
-        // If coracle-store is not on the class path, a match makes the startup fail. In that case, check only the
-        // address properties, because only they show beyond doubt that the application wants a store.
+        // Without coracle-store on the class path, matching this condition makes the startup fail. So in that case
+        // match only on the address properties, which prove that the application wants a store.
         Stream<String> settings = ClassUtils.isPresent(STORE_CLASS, context.getClassLoader())
                 ? settings()
                 : Stream.of("raftAddress", RaftProperties.Client.ADDRESSES);

@@ -30,9 +30,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * A file system provider that refuses the operations that Windows refuses, assuming handles with all three sharing
- * modes, as Java's channels use. Each refusal names the page of Microsoft's reference that documents it. Files opened
- * through {@code java.io} or by native code are not tracked.
+ * A file system provider that imitates Windows by refusing the operations that Windows refuses. It assumes that files
+ * are opened with read, write and delete sharing, as Java's channels open them. Each exception cites the relevant page
+ * of Microsoft's documentation. Files opened through {@code java.io} or by native code are not tracked.
  */
 final class WindowsProvider extends FileSystemProvider {
     private static final Pattern BAD_NAME =

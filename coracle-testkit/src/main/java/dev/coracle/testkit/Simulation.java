@@ -85,8 +85,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * in a rolling upgrade.
      */
     public static Simulation<?, ?, ?> ofRegistersOnDisk() {
-        // Pad the commands to make the log large, so that checkpoints get sent. A leader sends a follower a checkpoint
-        // only if the checkpoint is smaller than the log entries that the follower lacks.
+        // Pad the commands, so that leaders send checkpoints. A leader sends one only if it is smaller than the log
+        // entries that the follower lacks.
         return new Simulation<>(
                 (seed, options) -> new WorkloadRun<>(new RegisterWorkload(500), seed, options, true),
                 EnumSet.allOf(Fault.class),
@@ -108,9 +108,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Returns a simulation of a {@link dev.coracle.store.Store} cluster and of client processes that use the store's
-     * locks, elections, maps and counters. Faults are injected into the client processes too. For {@link #only}, a
-     * fault in a client process counts as a client operation: select it with {@code operationNumbers}, not with
-     * {@code faultNumbers}.
+     * locks, elections, maps and counters. Faults are injected into the client processes too. When you replay a run
+     * with {@link #only}, select those client faults through {@code operationNumbers}, not {@code faultNumbers}.
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
         return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
@@ -225,9 +224,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     /**
      * Returns a copy of this simulation that runs only some of a seed's faults and client operations, for example to
-     * replay the result of {@link #shrink}. Faults get the sequence numbers 0, 1, 2 and so on as they occur. Operations
-     * are numbered separately in the same way. Each argument is either {@code all} or a list of sequence numbers such
-     * as {@code 3,7-9}. The output of {@link #diary} also shows the sequence numbers.
+     * replay the result of {@link #shrink}. Faults and operations are numbered separately, each from 0 in the order in
+     * which they occur. The output of {@link #diary} shows these numbers. Each argument is either {@code all} or a list
+     * of numbers such as {@code 3,7-9}.
      */
     public Simulation<C, R, S> only(String faultNumbers, String operationNumbers) {
         Plan chosen = new Plan(Plan.parse("faults", faultNumbers), Plan.parse("operations", operationNumbers));

@@ -74,7 +74,7 @@ public final class WalRepair {
         Path parent = SegmentDirectory.parentOf(location.log());
         boolean named = location.isDataDirectory();
         if (WalLocation.name(parent).equals("log") && !disk.exists(parent.resolve(IDENTITY))) {
-            // The log seems to be a host's shared log, which is stored in DATA/log/wal. The data directory is then two
+            // This looks like a host's shared log, which is stored in DATA/log/wal. Look for the data directory two
             // levels above the log instead of one.
             named &= !location.log().equals(location.directory().resolve("wal"));
             parent = SegmentDirectory.parentOf(parent);

@@ -158,7 +158,7 @@ final class Torture implements Run {
 
     @Override
     public List<Check> run() throws IOException, ShellException, InterruptedException, NotHereException {
-        // An upgrade adds one member, so reserve a place for it.
+        // An upgrade test adds a member during the run, so build the lab for one more member.
         int most = options.older == null ? options.nodes : options.nodes + 1;
         Lab lab = Lab.build(options.folder, most, options.confined, options.isLying);
         try (hosts) {

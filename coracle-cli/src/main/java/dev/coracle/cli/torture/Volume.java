@@ -56,8 +56,8 @@ final class Volume {
      * Describes a volume without creating it.
      *
      * @param folder the directory that holds the volume's image file and mount point
-     * @param lying whether syncs will be skipped; if so, the volume must not write its contents to disk in the
-     *     background either
+     * @param lying whether the member's sync calls will be skipped; if so, the volume is mounted with options that also
+     *     delay background writes to disk
      */
     Volume(Kind kind, Path folder, String name, boolean lying) {
         this.kind = kind;
@@ -153,7 +153,7 @@ final class Volume {
             Path file = root.resolve("ballast-" + ballast.size());
             ballast.add(file);
             try {
-                // fallocate reserves blocks without writing them, so the image file stays small.
+                // Take up the space with fallocate. It writes no data, so the volume's image file stays small.
                 Shell.run("fallocate", "-l", String.valueOf(piece), file.toString());
                 piece = root.toFile().getUsableSpace();
             } catch (ShellException e) {

@@ -4,7 +4,7 @@ package dev.coracle.contracts.mutants;
  * A deliberate bug for mutation testing, defined as one text replacement in one source file.
  *
  * @param name a short description of the bug
- * @param rule the source of the rule that the bug violates
+ * @param rule the name of, or a reference to, the correctness rule that the bug violates
  * @param file the path of the source file, relative to dev/coracle in its module
  * @param oldText the text to replace, which must occur exactly once in the file
  * @param newText the replacement text

@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** Checks the accounts against the responses that callers received, and against the published bookings. Thread-safe. */
+/**
+ * Checks the bank's account balances against the responses that callers received, and against the published bookings
+ * (balance changes). Thread-safe.
+ */
 final class Audit {
     static final List<String> CUSTOMERS =
             IntStream.range(0, 40).mapToObj(i -> "customer-" + i).toList();

@@ -74,7 +74,7 @@ public final class Ledger {
      * Sends a deliberately invalid {@code Hold} command, to show that a failing command is rolled back. The command has
      * no duration, so its handler throws after it has deducted the money. Returns the error that the caller receives.
      */
-    @SuppressWarnings("NullAway") // Simulates a request with a missing field.
+    @SuppressWarnings("NullAway") // The null duration is deliberate.
     public String sendBrokenHold() throws IOException, InterruptedException, ExecutionException {
         try {
             accounts.of(Audit.CUSTOMERS.get(0))

@@ -82,7 +82,8 @@ final class KeyValueApi implements AutoCloseable {
     KeyValueApi(RaftexampleNode node, RaftexampleOptions options) throws IOException {
         this.node = node;
         this.options = options;
-        // Leave file descriptors for the Raft port, which uses up to half of them, and for the log.
+        // Use at most a quarter of the free file descriptors. The Raft port may use half of them, and the log needs
+        // some too.
         int maxConnections = Math.min(MOST_CONNECTIONS, OpenFiles.free() / 4);
         var bound = new ServerBootstrap()
                 .group(threads)
@@ -176,7 +177,9 @@ final class KeyValueApi implements AutoCloseable {
         }
     }
 
-    /** Ignores a future deliberately. A failed operation closes the connection. */
+    /**
+     * Discards the future of a Netty operation. No check is needed, because a failed operation closes the connection.
+     */
     private static void ignore(Future<?> ignored) {}
 
     private CompletableFuture<FullHttpResponse> answer(FullHttpRequest request) {

@@ -141,17 +141,17 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
             throw e;
         }
 
-        // Create the node, which connects the transport, the log and the state machine. The node starts no threads
-        // itself, so each of its event loops (agents) gets a thread here.
+        // Create the Raft node from the transport, the log and the state machine. The node starts no threads itself, so
+        // start a thread for each of its event loops (agents).
         try {
             NodeConfig config = NodeConfig.builder()
                     .id(id)
                     .snapshotEntries(SNAPSHOT_ENTRIES)
                     .catchUpEntries(CATCH_UP_ENTRIES)
                     .maxProposalBytes(MOST_ENTRY_BYTES)
-                    // Disable check-quorum, which makes a node ignore vote requests while it has a leader. A Go node
-                    // with a higher term ignores the current leader, so it could never rejoin if its vote requests were
-                    // ignored too.
+                    // Disable check-quorum. With it, a node ignores vote requests while it has a leader. A node of the
+                    // Go implementation that has a higher term ignores the current leader, so it can rejoin only
+                    // through an election.
                     .checkQuorum(false)
                     .bootstrap(options.join ? List.of() : firstMembers(options.peers.size()))
                     .build();
@@ -345,8 +345,8 @@ final class RaftexampleNode implements KeyValueStore.Listener, AutoCloseable {
     }
 
     /**
-     * Registers a peer's address with the transport. A configuration change carries the address, except for the initial
-     * members, whose addresses come from the options.
+     * Registers a peer's address with the transport. {@code address} comes from a configuration change. It is empty for
+     * an initial member, whose address is taken from the options instead.
      */
     private void reach(long peer, Bytes address) {
         String url = new String(address.array(), StandardCharsets.UTF_8);

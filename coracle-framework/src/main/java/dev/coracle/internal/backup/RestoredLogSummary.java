@@ -57,7 +57,7 @@ public record RestoredLogSummary(
         }
     }
 
-    /** Records a stored snapshot as the beginning of an empty log. */
+    /** Initializes an empty log so that it starts at the given snapshot, whose data must already be stored. */
     public static void beginAt(SnapshotMetadata snapshot, LogStore log) throws StorageException {
         log.appendSnapshot(GROUP, snapshot);
         log.append(GROUP, new HardState(snapshot.term(), 0, snapshot.index()), List.of());
@@ -108,9 +108,8 @@ public record RestoredLogSummary(
      * Returns the last event of {@code group} that survived the restore, for reporting to the operator.
      * {@code restored} names all groups that were restored together.
      *
-     * <p>If {@code group} was created as a copy of another group, its last event may still name that original group as
-     * the source. If the original is in {@code restored} too, this method returns empty, so that the source is reported
-     * only once.
+     * <p>If {@code group} is a copy of another group, that event may have been emitted by the original group. If the
+     * original is in {@code restored} too, this method returns empty, to avoid reporting the original's events twice.
      */
     public Optional<LastEvent> lastEventOf(String group, Collection<String> restored) {
         return Optional.ofNullable(lastEvent)

@@ -16,10 +16,13 @@ public final class ApplicationKindCompatibility {
     public static final String STORE = "store";
     public static final String APPLICATION = "application";
 
-    /** The kind of the root group in a cluster of hosts. Every other hosted group has the kind of its group type. */
+    /**
+     * The cluster kind of a cluster of multi-group hosts. Only the root group uses it; every other group takes its kind
+     * from its group type.
+     */
     public static final String HOST = "host";
 
-    /** The prefix of a named application's kind, which is followed by the application's name. */
+    /** The prefix of the cluster kind of a named application. The application's name follows the prefix. */
     public static final String NAMED = APPLICATION + ":";
 
     private static final int MAX_SHOWN_CHARS = 200;
@@ -31,8 +34,9 @@ public final class ApplicationKindCompatibility {
     }
 
     /**
-     * Returns whether members of these two cluster kinds may be in one cluster. The rules are those of {@link #match},
-     * except that the host kind is compatible only with itself, and not with the empty kind that older members report.
+     * Returns whether members with these two cluster kinds may join the same cluster. The kinds must {@link #match},
+     * and either both or neither must be {@code HOST}. The empty kind that older members report is therefore not
+     * compatible with {@code HOST}.
      */
     public static boolean mayShareCluster(String one, String other) {
         return match(one, other) && one.equals(HOST) == other.equals(HOST);

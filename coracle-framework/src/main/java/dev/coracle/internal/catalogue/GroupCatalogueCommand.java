@@ -160,7 +160,10 @@ public sealed interface GroupCatalogueCommand {
     record Rearrange(List<Step> steps) implements GroupCatalogueCommand {
         private static final int TAG = 4;
 
-        /** A new layout for one group, which applies only if the group's row still equals {@code expected}. */
+        /**
+         * A new set of hosts for one group. The step applies only if the group's catalogue record still equals
+         * {@code expected}.
+         */
         public record Step(GroupMetadata expected, DesiredGroupHosts layout) {}
 
         public Rearrange {
@@ -194,7 +197,8 @@ public sealed interface GroupCatalogueCommand {
 
         /**
          * Reports a completed membership change of one group. If {@code removed} is true, the replica identified by
-         * {@code key} has been permanently removed. Otherwise a move to that replica has finished.
+         * {@code key} has been permanently removed. If it is false, that replica was the target of a move between
+         * hosts, and the move has finished.
          */
         public record Report(String group, long key, boolean removed) {}
 
@@ -232,9 +236,9 @@ public sealed interface GroupCatalogueCommand {
      *
      * @param layouts the hosts of each group, by group name; a group that is not listed gets a replica on every voting
      *     host
-     * @param firstKey the next unused replica key (the ID of a replica in a host's shared log) when the command was
-     *     created. The command is ignored if that key has been used since. A delayed duplicate of the command therefore
-     *     cannot recreate a group that was deleted meanwhile.
+     * @param firstKey the replica key (the ID of a replica in a host's shared log) that was next in line when this
+     *     command was built. The command is ignored if that key is no longer free, so that a delayed duplicate cannot
+     *     recreate a deleted group
      */
     record Create(Declare declare, Map<String, DesiredGroupHosts> layouts, long firstKey)
             implements GroupCatalogueCommand {
@@ -253,9 +257,9 @@ public sealed interface GroupCatalogueCommand {
     }
 
     /**
-     * Deletes a group or a shard set. The command takes effect only if the
-     * {@linkplain GroupCatalogueState#first first catalogue row} under that name still matches {@code id} and
-     * {@code created}. The flag {@code created} tells whether the group was created at run time.
+     * Deletes a group or a shard set. The command takes effect only if {@code id} and {@code created} still match the
+     * {@linkplain GroupCatalogueState#first catalogue record of the group, or of the set's first shard}.
+     * {@code created} is true for a group that was created at run time rather than declared.
      */
     record Delete(String name, long id, boolean created) implements GroupCatalogueCommand {
         private static final int TAG = 8;
@@ -321,7 +325,7 @@ public sealed interface GroupCatalogueCommand {
      * Atomically starts groups from restored logs or from surviving replicas. This is the last step of a restore or
      * recovery.
      *
-     * @param declarations the declarations of any groups to start that are not in the catalogue yet
+     * @param declarations the declarations of those restored groups that the catalogue does not list yet
      * @param applicationVersion the minimum application version that is needed to apply the groups' logs
      */
     record Found(List<GroupDeclaration> declarations, List<GroupRestorePlan> foundings, int applicationVersion)

@@ -5,11 +5,11 @@ import dev.coracle.internal.bytes.ByteReader.MalformedException;
 import dev.coracle.internal.bytes.ByteWriter;
 
 /**
- * Identifies the replica from whose log a restored or recovered group starts. If that log is missing, the replica must
+ * Identifies the replica whose log a restored or recovered group starts from. If that log is missing, the replica must
  * not start.
  *
- * @param term the term of a configuration entry that the replica appends at startup to make itself the only member of a
- *     recovered group, or 0 if no such entry is needed
+ * @param term for a recovered group, the term of the configuration entry that makes this replica the only member. The
+ *     replica appends that entry at startup. The value is 0 if no such entry is needed
  */
 public record RestoreSourceReplica(long key, long term) {
 

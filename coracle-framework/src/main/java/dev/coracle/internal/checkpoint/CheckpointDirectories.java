@@ -59,7 +59,7 @@ public final class CheckpointDirectories implements AutoCloseable {
     private Runnable afterPurge = () -> {};
 
     /**
-     * Tests whether a new checkpoint of the current state would take less disk space than the given existing
+     * A predicate that is true if a new checkpoint of the current state would be smaller on disk than the given
      * checkpoint.
      */
     private volatile Predicate<Checkpoint> wasteful = checkpoint -> false;
@@ -153,9 +153,9 @@ public final class CheckpointDirectories implements AutoCloseable {
     }
 
     /**
-     * Returns the checkpoint that a {@code .snap} file refers to, or null if there is none. There is none if the
-     * snapshot is not a checkpoint, or if the checkpoint's files are embedded in the {@code .snap} file. Versions
-     * without checkpoint support store a received checkpoint in that embedded form.
+     * Returns the checkpoint directory that a {@code .snap} file refers to. Returns null if the snapshot is not a
+     * checkpoint, or if the checkpoint's files are embedded in the {@code .snap} file. Versions without checkpoint
+     * support store a received checkpoint in that embedded form.
      */
     @Nullable
     Checkpoint namedBy(SnapshotStore.Source source, CheckpointManifest manifest) {
@@ -215,10 +215,9 @@ public final class CheckpointDirectories implements AutoCloseable {
     }
 
     /**
-     * Called when a checkpoint that the leader is sending does not fit on the disk. If a new local checkpoint would
-     * take less space than the current one, requests a new local snapshot. The member would never take that snapshot by
-     * itself: regular snapshots are triggered by applying entries, and the member applies none while it waits for the
-     * leader's checkpoint.
+     * Tries to free disk space when a checkpoint from the leader does not fit. Requests a new local snapshot if that
+     * would be smaller than the current local checkpoint. The request is needed because only applying entries triggers
+     * regular snapshots, and this member applies none while it waits for the leader's checkpoint.
      */
     void onLackOfRoom() {
         Checkpoint newest = newest();

@@ -20,7 +20,7 @@ public interface PeerDiskStateMachineLookup {
     OptionalLong anyOnHeap();
 
     /**
-     * Queries the other members, and runs {@code action} if they form a healthy majority of the voters without this
+     * Queries the other members, and runs {@code action} if a majority of the voters is healthy without counting this
      * member.
      */
     void ifMajorityWithoutThis(Runnable action);

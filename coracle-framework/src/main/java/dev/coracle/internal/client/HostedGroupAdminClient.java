@@ -192,8 +192,8 @@ public final class HostedGroupAdminClient {
     }
 
     /**
-     * Returns a deadline slightly before the request's timeout, so that a step can fail with a specific error before
-     * the whole request times out.
+     * Returns the deadline for a step of a request. It is slightly earlier than {@code limit} from now, so that the
+     * step can fail with a specific error before the whole request times out.
      */
     private long innerDeadline(Duration limit) {
         return groups.nanoTime() + RetryingRequest.forwardedTimeout(limit.toNanos());

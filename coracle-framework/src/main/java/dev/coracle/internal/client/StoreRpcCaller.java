@@ -43,8 +43,8 @@ public final class StoreRpcCaller implements Caller {
     }
 
     /**
-     * Sets the object that records which cluster the client has found. Once a cluster is found, that object tells
-     * whether to call standalone members or hosts.
+     * Sets the tracker of the client's cluster. Once the tracker has found the cluster, it determines whether calls go
+     * to standalone members or to hosts.
      */
     void follow(ClientClusterMembershipTracker binding) {
         cluster = binding;
@@ -90,7 +90,7 @@ public final class StoreRpcCaller implements Caller {
         if (hosts == null && !closed) {
             hosts = newHostCaller.get();
         }
-        // "hosts" is null only if this object has been closed. In that case return "members", which is closed too and
+        // The caller for hosts is null only after close(). In that case return the closed caller for members, which
         // fails every call.
         return Objects.requireNonNullElse(hosts, members);
     }

@@ -65,9 +65,9 @@ public record ClusterIdentityFile(
         String kind,
         Founding founding) {
     /**
-     * Records how the cluster was bootstrapped. The record proves that no older release has ever run in the cluster, so
-     * the cluster may raise its required format level without an operator's confirmation. If an older release does run,
-     * it erases the record, because it drops unknown keys when it rewrites the cluster file.
+     * Records how the cluster was bootstrapped. A cluster may raise its required format level automatically only if no
+     * older release has ever run in it, and this record is the proof. An older release would erase the record, because
+     * it drops unknown keys when it rewrites the cluster file.
      *
      * @param founders the number of initial members. It is 0 if this node was not one of them, or if a release below
      *     format level 8 has written the file
@@ -77,8 +77,8 @@ public record ClusterIdentityFile(
         public static final Founding NONE = of(0);
 
         /**
-         * Returns a record with the given number of initial members and format level 8. Level 8 is the default because
-         * releases at that level did not write their level to the cluster file.
+         * Returns a record for a cluster file that has no format level. Level 8 is assumed, because releases at that
+         * level stored only the number of initial members.
          */
         public static Founding of(int founders) {
             return new Founding(founders, CompatibilityVersion.RECORDED_EFFECTS.level());
@@ -116,9 +116,9 @@ public record ClusterIdentityFile(
     private static final String TEMPORARY = NAME + ".tmp";
 
     /**
-     * The newest version of the file's format. The version that is actually written depends on the minimum format level
-     * that the directory requires, so that older releases and tools refuse the file instead of misreading the
-     * directory.
+     * The newest version of the cluster file's format. The version that is written depends on the minimum format level
+     * that the data directory requires. Releases and tools that are too old for the directory then reject the file's
+     * version, instead of misreading the directory.
      *
      * <p>File version 2 is written for level 3, version 3 for checkpoints, version 4 for level 5 (which adds the key
      * {@code on-disk}), version 5 for levels 6 and 7, version 6 for level 8, and version 7 for level 9.
@@ -282,8 +282,8 @@ public record ClusterIdentityFile(
     }
 
     /**
-     * Returns the file format version to write, which depends on the minimum release that the directory requires.
-     * Releases below that minimum do not know the returned format version, and so refuse to start.
+     * Returns the format version to write to the cluster file. It is chosen so that releases that are too old for this
+     * data directory do not recognize it, and refuse to start.
      */
     private int format() {
         if (floor.covers(CompatibilityVersion.NORMALIZED_EFFECTS)) {
@@ -323,7 +323,8 @@ public record ClusterIdentityFile(
         peers.forEach((peer, peerAddress) -> line(text, "peer." + Long.toUnsignedString(peer), peerAddress));
         confirmed.forEach((other, otherIncarnation) ->
                 line(text, "confirmed." + Long.toUnsignedString(other), Long.toHexString(otherIncarnation)));
-        // These keys contain no dot, because older versions ignore unknown keys only if they have no dot.
+        // The names of the following keys must not contain a dot. Older versions ignore an unknown key only if its name
+        // has none.
         if (!kind.isEmpty()) {
             line(text, "kind", kind);
         }
@@ -454,8 +455,8 @@ public record ClusterIdentityFile(
 
     /**
      * Returns whether the cluster was bootstrapped with the data directory IDs (incarnations) of all its initial
-     * members. In such a cluster, a member does not need the others to confirm that it owns its member ID. The file
-     * marks this case by listing the node's own ID in {@code confirmed}.
+     * members already known. In such a cluster, a member can use its member ID without confirmation from the others.
+     * The cluster file records this by listing the node's own ID in {@code confirmed}.
      */
     public boolean knowsAllFounders() {
         return confirmed.containsKey(id);

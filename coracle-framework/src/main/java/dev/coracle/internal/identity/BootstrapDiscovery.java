@@ -53,13 +53,13 @@ import org.slf4j.LoggerFactory;
  *       makes this decision, after two rounds in which all founders reported empty directories with the same
  *       incarnations. One round is not enough, because one founder could become a member after responding, and another
  *       could lose its directory before responding.
- *   <li><b>A delayed response cannot revive an earlier cluster.</b> If a process responds to the first founder's second
- *       round while its own round is in progress, it discards the result of its own round.
+ *   <li><b>A delayed response cannot revive an earlier cluster.</b> Once a process has reported an empty directory in
+ *       the first founder's second round, it ignores the result of any round of its own that was in progress.
  * </ol>
  *
  * <p>If all founders lose their directories, only members that joined later still know of the cluster. Such a member
- * prevents a second cluster in two cases: if it responds at the address of a later StatefulSet pod, or if it contacts a
- * founder between the two rounds, which are one request timeout apart.
+ * prevents a second cluster in two cases. One is that a founder finds it while polling the next pods of its Kubernetes
+ * StatefulSet. The other is that it contacts a founder between the two rounds, which are one request timeout apart.
  */
 public final class BootstrapDiscovery implements AutoCloseable {
     /**
@@ -107,9 +107,9 @@ public final class BootstrapDiscovery implements AutoCloseable {
     private final Caller caller;
 
     /**
-     * The value of {@code port.promises()} when this process began its latest poll of the others. That counter
-     * increases each time this process tells the first founder, in the final check before bootstrapping, that its data
-     * directory is empty. If the counter has increased since the poll began, the poll's result must be discarded.
+     * The value of {@code port.promises()} when this process began its latest poll of the others. A promise is this
+     * process's confirmation to the first founder, just before bootstrapping, that its data directory is empty. A
+     * promise made during the poll invalidates the poll's result.
      */
     private long promises;
 
@@ -174,8 +174,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     }
 
     /**
-     * Opens the Raft port. This process has no cluster ID yet, so it uses the data directory's random ID in its place.
-     * That ID matches no real cluster, so the transport refuses all calls that are addressed to one.
+     * Opens the Raft port. This process has no cluster ID yet, so it uses the data directory's random ID instead. The
+     * transport therefore refuses every call that is addressed to a real cluster.
      */
     private Network bind(long incarnation) throws StartException {
         try {
@@ -227,9 +227,8 @@ public final class BootstrapDiscovery implements AutoCloseable {
     }
 
     /**
-     * Makes the outcome that {@link #next} last returned final. Returns false instead if that outcome has become
-     * outdated. Once this method has returned true, this process stops telling other processes that its data directory
-     * is empty.
+     * Commits to the last result of {@link #next}, and returns true. Returns false if that result has become outdated.
+     * After a successful call, this process no longer tells other processes that its data directory is empty.
      */
     public boolean decide() {
         return port.decide(promises);

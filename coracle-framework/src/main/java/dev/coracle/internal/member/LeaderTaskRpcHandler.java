@@ -125,8 +125,8 @@ final class LeaderTaskRpcHandler<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the fingerprint (a hash) of the request that the state machine is taking long to process, or 0 if there
-     * is none. The request is either a query or a call to a {@code DecidingStateMachine}. See
+     * Returns a hash that identifies the slow request that the state machine is currently processing, or 0 if there is
+     * none. The request is either a query or a call to a {@code DecidingStateMachine}. See
      * {@link QueryRunner#slowQuery}.
      */
     long slowQuery() {

@@ -17,9 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Looks for unresponsive members at the addresses that were configured at startup, while the cluster has a leader. This
- * is needed when all members have changed their addresses and one of them starts late. That member may know none of the
- * new addresses, and the others have already ended their {@link PeerAddressRediscovery}.
+ * Finds the new addresses of unresponsive members, by trying the addresses that were configured at startup. It runs
+ * while the cluster has a leader. This is needed when all members have changed their addresses and one of them starts
+ * late. That member may know none of the new addresses, and the others have already ended their
+ * {@link PeerAddressRediscovery}.
  *
  * <p>The search ends once every configured address belongs to a known member, or all members respond.
  */

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The check has two steps. Each waits for a fixed log index, because under load no follower ever has the leader's
  * newest entry. First, the voters must store the current commit index. This step writes nothing, so repeated refusals
- * do not grow the log. It is not sufficient, because in an idle cluster even a dead member has that index. Second, the
- * voters must therefore store and apply a new, empty entry, called the barrier. If that takes longer than an election
- * timeout, a voter may have died in the meantime, so the step is repeated with a second barrier.
+ * do not grow the log. However, in an idle cluster even a dead member passes it. In the second step, the voters must
+ * store and apply a new, empty entry, called the barrier. If that takes longer than an election timeout, a voter may
+ * have died in the meantime, so the step is repeated once with a new barrier.
  *
  * <p>The steps run one after another, though not on the same thread. Only the {@code Set} fields are accessed
  * concurrently.
@@ -64,8 +64,8 @@ final class NewVoterQuorumCheck {
     private final long maxWaitNanos;
 
     /**
-     * The voters that have been asked to confirm that they have applied the check's empty test entry, and whose call
-     * has not failed.
+     * The voters that have been asked whether they have applied the empty log entry that this check proposes as a test.
+     * A voter is removed if the request fails, so that it is asked again.
      */
     private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
@@ -222,9 +222,9 @@ final class NewVoterQuorumCheck {
     private void checkBarrier(Status status) {
         List<Long> stored = stored(status, index);
         stored.stream().filter(change.voters()::contains).forEach(this::askWhetherApplied);
-        // Normally a voter passes the check only if it has applied the empty test entry. On the last poll, storing that
-        // entry is enough if the change adds no voter and removes only voters that have not stored it. Removing such
-        // lagging voters is safe even if the remaining voters apply entries slowly.
+        // Normally a voter must have applied the empty test entry. There is one exception, on the last poll: if the
+        // change only removes lagging voters, it is enough that the others have stored the entry. Such a removal is
+        // safe even if the remaining voters apply entries slowly.
         boolean dropsOnlyLagging = lastPoll
                 && change.gaining().isEmpty()
                 && change.losing().stream().noneMatch(stored::contains);
@@ -259,8 +259,8 @@ final class NewVoterQuorumCheck {
         byte[] request = RpcClientUtils.awaitAppliedRequest(voter, index, leftNanos);
         var unused = local.call(address, CallKind.AWAIT_APPLIED, request, Duration.ofNanos(leftNanos))
                 .whenComplete((response, error) -> {
-                    // Also accept a voter that rejected this RPC. Coracle's first release and raftify nodes do not
-                    // support the RPC, so they pass the check by merely storing the empty test entry.
+                    // Treat a rejection of this RPC as success. Coracle's first release and raftify nodes do not
+                    // support the RPC, so for them it is enough to have stored the test entry.
                     if (error == null
                             || RpcClientUtils.leaderFailure(error, RawNode.NONE).certainty()
                                     == Failure.Certainty.NOT_DONE) {
@@ -319,12 +319,11 @@ final class NewVoterQuorumCheck {
     }
 
     /**
-     * Fails the request with a refusal of the membership change. Normally the failure is of a kind that the caller
-     * retries automatically.
+     * Refuses the membership change. Normally the failure is of a kind that the caller retries automatically.
      *
-     * <p>Close to the deadline, the kind is {@code REFUSED_TRANSFER} instead, which callers of all versions report to
-     * the application without retrying. A retry would have too little time. It would either report healthy members as
-     * lagging, or end with an unknown outcome.
+     * <p>Close to the deadline, a retry would have too little time, and would either report healthy members as lagging
+     * or end with an unknown outcome. The failure kind is then {@code REFUSED_TRANSFER}, because callers of all
+     * versions report that kind without retrying.
      */
     private void refuse(String text) {
         boolean last = deadlineNanos - local.clock().nanoTime() < maxWaitNanos / 2;

@@ -11,15 +11,15 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The membership handling of a process's root group, in so far as it differs between the native and the raft-rs
- * protocol. It covers bootstrapping the initial members, joining, learning addresses and detecting removal. One
- * instance is created for each start.
+ * The parts of a root group's membership handling that differ between the native protocol and the raft-rs protocol:
+ * bootstrapping the initial members, joining, learning addresses and detecting removal. A new instance is created each
+ * time the member starts.
  */
 public interface RootMembershipProtocol extends MembershipProtocol {
     /**
      * Returns the membership that applies before the first log entry.
      *
-     * @throws StartException if the dialect does not support this member's address
+     * @throws StartException if this protocol does not support this member's address
      */
     Membership initialMembership(ClusterIdentityFile file) throws StartException;
 
@@ -51,15 +51,15 @@ public interface RootMembershipProtocol extends MembershipProtocol {
     void removalApplied();
 
     /**
-     * Returns a copy of the cluster file with any membership data added that this protocol does not store in the Raft
-     * log.
+     * Returns the cluster file, updated with the membership data from {@code table} that this protocol does not keep in
+     * the Raft log.
      */
     default ClusterIdentityFile remember(ClusterIdentityFile file, MemberTable table) {
         return file;
     }
 
     /**
-     * Adopts member addresses from an operator or another node. Returns false if this dialect accepts addresses only
+     * Adopts member addresses from an operator or another node. Returns false if this protocol accepts addresses only
      * from the log.
      */
     default boolean learn(Map<Long, String> addresses) {

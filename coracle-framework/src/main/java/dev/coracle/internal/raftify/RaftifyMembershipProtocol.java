@@ -28,8 +28,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The membership protocol of clusters that may include raftify nodes. The log records little more than member IDs.
- * Addresses come from join tickets, from the contexts of configuration changes, and from other members.
+ * The membership protocol of clusters that may include nodes of raftify, a Rust Raft framework. The log records little
+ * more than member IDs. Addresses come from the responses to join requests, from the context field of configuration
+ * changes, and from other members.
  */
 public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     private final DeferredRaftNodeReference node;
@@ -160,9 +161,8 @@ public final class RaftifyMembershipProtocol implements RootMembershipProtocol {
     }
 
     /**
-     * Stops this member after a removal of its ID has been applied, but only once the member no longer hears from a
-     * leader. The wait is needed because raftify reuses IDs, so the removal may refer to an earlier node with the same
-     * ID.
+     * Stops this member after a log entry has removed its ID, but not while the member still hears from a leader.
+     * raftify reuses IDs, so the entry may have removed an earlier node with the same ID.
      */
     @Override
     public void removalApplied() {

@@ -40,8 +40,8 @@ public final class LeaderTaskCodec {
     };
 
     /**
-     * The code that is sent instead of a failure kind when a request succeeded with a null result that the codec cannot
-     * encode. Older versions do not know this code, and report an unknown outcome.
+     * A special failure code that stands for success with a null result. It is used if the result codec cannot encode
+     * null. Older versions do not know this code, and report an unknown outcome.
      */
     private static final int NULL_RESULT = 255;
 
@@ -52,9 +52,8 @@ public final class LeaderTaskCodec {
     private static final byte REFUSED_BY_LOG = 1;
 
     /**
-     * One of the three values of a request's {@code relayed} byte. With 0, a follower does not forward the request to
-     * the leader. With 1, it does. With this value, it forwards the request and also adds the leader's ID to the
-     * response.
+     * The value of a request's {@code relayed} byte that tells a follower to forward the request to the leader, and to
+     * add the leader's ID to the response. The other values are 0 (do not forward) and 1 (only forward).
      */
     private static final int NAMING_RELAY = 2;
 
@@ -71,7 +70,8 @@ public final class LeaderTaskCodec {
      *
      * @param failure the failure, or null on success
      * @param result the result, valid only on success
-     * @param refusedByLog whether the failure is {@linkplain SessionCommandCallback a refusal recorded in the log}
+     * @param refusedByLog whether the command reached the log and was
+     *     {@linkplain SessionCommandCallback refused when it was applied}
      */
     record Response<T extends @Nullable Object>(@Nullable Failure failure, T result, boolean refusedByLog) {}
 
@@ -145,8 +145,8 @@ public final class LeaderTaskCodec {
                 return failure(NULL_RESULT, RawNode.NONE, "the request succeeded with a null result");
             }
             e.log(new MemberLogger(group).named("a request succeeded, but its result cannot be encoded"));
-            // For a query, report RESULT_GONE rather than UNKNOWN. The caller retries a query with an unknown outcome
-            // until its deadline, and every retry would fail in the same way.
+            // For a query, report RESULT_GONE, which is not retried. With UNKNOWN, the caller would retry until its
+            // deadline, and encoding the result would fail every time.
             Failure.Kind kind = task.isReadOnly() ? Failure.Kind.RESULT_GONE : Failure.Kind.UNKNOWN;
             return failure(ReplyCallbackFactory.failure(
                     kind, "the request succeeded, but its result cannot be encoded: " + e.getMessage()));
@@ -163,7 +163,7 @@ public final class LeaderTaskCodec {
     }
 
     /** Reads a nullable result that was written by {@link #writeResult}. */
-    @SuppressWarnings("NullAway") // The result is null only if the state machine returned null.
+    @SuppressWarnings("NullAway") // Returns null only if the state machine did, so R is nullable.
     public static <R extends @Nullable Object> R readResult(
             ByteReader in, Codec<R> results, @Nullable CodecSchema written) throws MalformedException {
         return in.bool("present") ? LenientResultDecoder.decode(results, in.rest(), written) : null;
@@ -190,7 +190,7 @@ public final class LeaderTaskCodec {
                 .toByteArray();
     }
 
-    @SuppressWarnings("NullAway") // A Response's result is null after a failure, and may be on success.
+    @SuppressWarnings("NullAway") // A Response may hold a null result.
     static <T extends @Nullable Object> Response<T> read(
             byte[] reply, LeaderTask<T> task, @Nullable CodecSchema written) throws MalformedException {
         if (isNullResult(reply)) {

@@ -43,7 +43,7 @@ public final class RetryingRequest<T extends @Nullable Object>
     private static final Failure SEND_FAILED = ReplyCallbackFactory.failure(
             Failure.Kind.UNKNOWN, "an error in this process interrupted the sending of the request");
 
-    /** The words with which all releases refuse a request that has more fields than they know. */
+    /** A fragment of the error message with which every release rejects a request that has unknown fields. */
     private static final String UNKNOWN_FIELDS = " components, and this version knows ";
 
     private final LeaderRequestRouter route;
@@ -76,8 +76,8 @@ public final class RetryingRequest<T extends @Nullable Object>
     private @Nullable Failure lastFailure;
 
     /**
-     * The failure of the last attempt whose outcome is unknown, or null if there was none. After such an attempt, a
-     * later refusal does not prove that the task had no effect, unless that refusal is recorded in the log.
+     * The failure of the most recent attempt that had an unknown outcome, or null if there was none. That attempt may
+     * have been applied. A later refusal then proves nothing, unless the refusal was recorded in the log.
      */
     private @Nullable Failure lastUnknown;
 
@@ -322,13 +322,12 @@ public final class RetryingRequest<T extends @Nullable Object>
             // Retry if a remote node has stopped, but not if the local member or client has.
             case STOPPED -> !route.hasStopped();
             case UNKNOWN, TIMED_OUT -> task.isIdempotent() && !route.hasStopped();
-            // The leader is overloaded or out of disk space, which normally fails the request. Retry in two cases only:
-            // an earlier attempt has an unknown outcome that a retry can resolve, or this attempt has reached its own
-            // timeout.
+            // These failures are normally final. Retry only if an earlier attempt has an unknown outcome that a retry
+            // can resolve, or if this attempt's own timeout has expired.
             case OVERLOADED, NO_SPACE -> lastUnknown != null || (task.hasTryTimeout() && hasTryEnded());
             // Retry a refused command only if an earlier attempt has an unknown outcome. The refusal may be temporary,
             // and a retry that reaches the log reveals whether the earlier attempt was applied. Never retry a refused
-            // query, or a call that is retried like one. It may have been refused because it hung or crashed a leader.
+            // query or query-like call, because it may have been refused for hanging or crashing a leader.
             case COMMAND_REFUSED ->
                 lastUnknown != null && !task.isReadOnly() && !task.isRepeatedAsQuery() && ++refusals <= MAX_REFUSALS;
             case TOO_LARGE, REFUSED_CONFIG, REFUSED_TRANSFER, SNAPSHOT_FAILED -> false;
@@ -387,8 +386,8 @@ public final class RetryingRequest<T extends @Nullable Object>
     }
 
     /**
-     * Reports the last attempt's failure to the caller. If an earlier attempt may have been applied, the outcome is
-     * reported as unknown.
+     * Fails the request with the last attempt's failure. If an earlier attempt may have been applied, reports an
+     * unknown outcome instead.
      */
     private void end(Failure failure, boolean refusedByLog) {
         if (!maybeEnd()) {

@@ -13,8 +13,8 @@ final class UnansweredCallPolicy {
         IDEMPOTENT,
         QUERY,
         /**
-         * A query that is known to be slow, because the member that received it has reported that the query is
-         * occupying its state machine.
+         * A query that the receiving member has reported as still running in its state machine, and is therefore known
+         * to be slow.
          */
         SLOW_QUERY
     }
@@ -24,8 +24,8 @@ final class UnansweredCallPolicy {
         /** The member responds to pings and still reports itself as the leader, so it may yet run the query. */
         LEADS,
         /**
-         * The member responds to pings but is no longer the leader, so it will not start to run any more queries. A
-         * member whose version is too old to report that a query is running slowly is treated the same way.
+         * The member responds to pings but is no longer the leader, so it will start no more queries. This value is
+         * also used for a member whose version is too old to report slow queries.
          */
         DEPOSED,
         /**
@@ -51,8 +51,9 @@ final class UnansweredCallPolicy {
     /**
      * Decides what to do with a call that has had no response.
      *
-     * @param replaced whether a different leader is now known
-     * @param mayBeLost whether a query may be retried on another leader even though it may have crashed this one
+     * @param replaced whether another member is now known to be the leader
+     * @param mayBeLost whether to retry a query on another leader even if the query may have crashed the member that
+     *     received it
      */
     static Verdict decide(Request request, Contact contact, boolean replaced, boolean mayBeLost) {
         boolean broken = contact == Contact.BROKEN;

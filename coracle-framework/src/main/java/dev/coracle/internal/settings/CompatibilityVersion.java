@@ -9,11 +9,11 @@ import dev.coracle.internal.bytes.ByteWriter;
  * A version, which describes either the formats that a member can read, or the formats that a command requires every
  * member to read.
  *
- * <p>Release 86047c16 has no separate flag for disk-based state machines. It encodes "level 3, on disk" as level 4, and
- * would take every higher level to mean "on disk" too. Level 4 is therefore skipped, and this class has two encodings.
- * A member reports its own version in an encoding whose first part that release can read. The cluster's minimum version
- * is stored in an encoding that, from level 5 on, that release cannot read. This is safe because such a minimum is set
- * only after that release has left the cluster.
+ * <p>An old Coracle release, 86047c16, has no separate flag for disk-based state machines. It encodes "level 3, on
+ * disk" as level 4, and would take every higher level to mean "on disk" too. Level 4 is therefore skipped, and this
+ * class has two encodings. A member reports its own version in an encoding that begins with fields that the old release
+ * can read. The cluster's minimum version uses an encoding that the old release cannot read from level 5 on. This is
+ * safe because such a minimum is set only after the old release has left the cluster.
  *
  * @param level Coracle's format version, which increases with each release that adds a format, and is never 4
  * @param onDisk whether the state machine is disk-based, and can therefore read checkpoints
@@ -32,9 +32,8 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final int SECOND_LEVEL = 2;
 
     /**
-     * The first format level (data format version) at which members report their version to each other. A cluster can
-     * require a level only if it can check its members' versions, so this is also the lowest level that can be
-     * required.
+     * The first format level (data format version) at which members report their version to each other. It is also the
+     * lowest level that a cluster can require, because a requirement cannot be enforced without those reports.
      */
     public static final int STATED_LEVEL = 3;
 
@@ -47,7 +46,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     /** The number that means "level 3 with a disk-based state machine" in encodings that have no separate flag. */
     public static final int STATED_ON_DISK = 4;
 
-    /** The minimum version for checkpoints. */
+    /** The minimum version that can read checkpoints (snapshots made of files). */
     public static final CompatibilityVersion CHECKPOINTS = new CompatibilityVersion(STATED_LEVEL, true, 0);
 
     /** The minimum version that supports effects (outgoing events, messages and timers) and idempotency keys. */
@@ -57,14 +56,14 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     public static final CompatibilityVersion PLACEMENT = new CompatibilityVersion(7, false, 0);
 
     /**
-     * The minimum version for recording digests of effects in a group's log, which are used to detect a changed
-     * application.
+     * The minimum version that logs digests of a group's events, messages and timers. The digests reveal changes in the
+     * application's behavior.
      */
     public static final CompatibilityVersion RECORDED_EFFECTS = new CompatibilityVersion(8, false, 0);
 
     /**
-     * The minimum version that puts each command's events, messages and timers into a canonical order before computing
-     * their checksum. The newer storage formats of entities also require this version.
+     * The minimum version at which each command's events, messages and timers are sorted before their checksum is
+     * computed. Entities also need this version to store values with schema tags.
      */
     public static final CompatibilityVersion NORMALIZED_EFFECTS = new CompatibilityVersion(9, false, 0);
 
@@ -77,8 +76,8 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Creates a version from a number that encodes both the format level and the kind of state machine. The number 4
-     * means level 3 with a disk-based state machine. Any other number is the level itself, with a state machine on the
+     * Creates a version from a level number in the older encoding, which has no {@code onDisk} flag. The number 4 means
+     * format level 3 with a disk-based state machine. Any other number is the level itself, with a state machine on the
      * heap.
      */
     public CompatibilityVersion(int number, int application) {
@@ -126,7 +125,7 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
 
     /**
      * Returns whether {@link #write} encodes {@code onDisk} as a separate byte, which it does from format level 5 on.
-     * Release 86047c16 cannot read that encoding.
+     * The old Coracle release 86047c16 cannot read that encoding.
      */
     public boolean isFlagged() {
         return level >= FLAGGED_LEVEL;
@@ -142,9 +141,9 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Returns the format level in the encoding that release 86047c16 understands. That release knows only levels 1 to
-     * 3, and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and
-     * otherwise the level capped at 3.
+     * Returns the format level as the old Coracle release 86047c16 encodes it. That release knows only levels 1 to 3,
+     * and uses 4 to mean a disk-based state machine. The result is therefore 4 if {@code onDisk} is true, and otherwise
+     * the level capped at 3.
      */
     public int statedNumber() {
         return onDisk ? STATED_ON_DISK : Math.min(level, STATED_LEVEL);
@@ -177,17 +176,17 @@ public record CompatibilityVersion(int level, boolean onDisk, int application) {
     }
 
     /**
-     * Writes the actual format level and the {@code onDisk} flag, which the older encoding of {@link #writeStated}
-     * cannot fully express. Call this after writing all fields that release 86047c16 reads, so that the release sees
-     * these bytes only as trailing data.
+     * Writes the actual format level and the {@code onDisk} flag, which {@link #writeStated} cannot fully express.
+     * These bytes must come after all fields that the old Coracle release 86047c16 reads, so that it ignores them as
+     * trailing data.
      */
     public ByteWriter writeLevel(ByteWriter out) {
         return out.int32(level).int8(onDisk ? 1 : 0);
     }
 
     /**
-     * Reads the second part of a member's version report, and returns the complete version. Returns this version if the
-     * member sent only the first part.
+     * Reads the fields that {@code writeLevel} wrote, and returns this version updated with them. Returns this version
+     * unchanged if the sender omitted those fields.
      */
     public CompatibilityVersion readLevel(ByteReader in) throws MalformedException {
         if (!in.hasMore()) {

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Records which builder settings have been set, among those that the key-value store overrides. The store sets each of
- * these once, after the application has configured the builder. A setting that is recorded twice was therefore also set
- * by the application, whose value has no effect.
+ * Detects builder settings that the application has set but the key-value store overrides. It records each call that
+ * sets one of those settings. The store makes exactly one such call per setting, so a second call must have come from
+ * the application.
  */
 public record OverriddenBuilderSettingsTracker(List<String> calls) {
     public static final OverriddenBuilderSettingsTracker NONE = new OverriddenBuilderSettingsTracker(List.of());

@@ -68,16 +68,17 @@ public final class ClientSessionTable {
     private static final int NULL = -3;
 
     /**
-     * The value that is stored instead of a result's size if the codec threw an error, such as running out of memory.
-     * Other members may have encoded the same result successfully. Older versions read this value as {@link #NO_BYTES}.
+     * A marker that is stored instead of a result's size if encoding the result threw an {@code Error}, such as running
+     * out of memory. The size is unknown, because other members may have encoded the result successfully. Older
+     * versions read this value as {@link #NO_BYTES}.
      */
     private static final int UNKNOWN_SIZE = -4;
 
     /** The outcome of a command in a session. */
     public sealed interface Outcome {
         /**
-         * The outcome of a command that has just been applied. Also used for a duplicate command whose original result
-         * was null.
+         * The outcome of a command that has just been applied. It is also returned for a duplicate command if the
+         * original result was null, because null has no encoded form to cache.
          */
         record Applied(@Nullable Object result) implements Outcome {}
 

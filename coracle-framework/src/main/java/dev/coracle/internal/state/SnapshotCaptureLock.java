@@ -25,8 +25,8 @@ public final class SnapshotCaptureLock {
     private volatile boolean snapshotWaits;
 
     /**
-     * Prevents new snapshots from starting while the condition is true. Does nothing if a snapshot is already waiting
-     * to start, so that snapshots are not postponed indefinitely.
+     * Postpones new snapshots for as long as {@code condition} is true. To avoid postponing a snapshot indefinitely,
+     * this call is ignored if one is already waiting to start.
      */
     public void deferSnapshotsWhile(BooleanSupplier condition) {
         if (!snapshotWaits) {

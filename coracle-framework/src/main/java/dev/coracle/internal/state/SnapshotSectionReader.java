@@ -29,7 +29,7 @@ final class SnapshotSectionReader {
     /** Returns the next bytes, or fewer at the end of the section. */
     byte[] next(int count) throws IOException {
         int wanted = Math.min(count, remaining);
-        // readNBytes allocates only for bytes that exist; the length is untrusted.
+        // The length is untrusted, so use readNBytes, which allocates memory only as data is actually read.
         byte[] bytes = in.readNBytes(wanted);
         remaining -= bytes.length;
         if (bytes.length < wanted) {

@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines from the replicas' reports whether one group can do without one of its voters. The IDs are member IDs, or
- * host IDs for a hosted group.
+ * Determines from the replicas' status reports whether a group can keep working without one of its voters. Voters are
+ * identified by member ID, or by host ID in a hosted group.
  */
 final class QuorumAnalysis {
     private final String name;
@@ -66,8 +66,9 @@ final class QuorumAnalysis {
      */
     @Nullable
     String exemption(long id, int intendedVoters) {
-        // Decide by whether the voters can store entries, not by whether the group is committing right now. An election
-        // or a snapshot transfer also pauses commits, but finishes on its own, and stopping a member would delay it.
+        // Treat the group as unavailable only if too few voters can store entries, or if all those that can are hung. A
+        // pause in commits is not enough: an election or a snapshot transfer ends on its own, and stopping a member
+        // would delay it.
         if (count(this::mayStore) < majority || count(voter -> mayStore(voter) && !hangs(voter)) == 0) {
             return name + " cannot commit anyway: " + troubles(0);
         }
@@ -103,9 +104,8 @@ final class QuorumAnalysis {
     }
 
     /**
-     * Describes what this group would lose permanently if the given member's files were lost, or returns null if it
-     * would lose nothing. This check is used for the groups that {@link #exemption} excludes from the normal check of
-     * whether the member may restart.
+     * Describes the permanent damage to this group if the given member's files were lost, or returns null if there
+     * would be none. Used instead of the normal restart check for a group that has an {@link #exemption}.
      */
     @Nullable
     String lossRefusal(long id) {
@@ -135,8 +135,8 @@ final class QuorumAnalysis {
     }
 
     /**
-     * Returns whether a voter may be able to store log entries, now or soon. A voter that sent no status report is
-     * assumed to be able to, unless the leader cannot reach it either or no replica knows a leader.
+     * Returns whether a voter may be able to store log entries, now or soon. For a voter that sent no status report,
+     * the result is true if some replica knows a leader and the leader does not report the voter as unresponsive.
      */
     private boolean mayStore(long id) {
         ReplicaReport replica = replicas.get(id);

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Verifies that all members have the same state. The verifier runs on a member or a client. It notifies each member,
  * appends a marker entry to the log, and then polls the members for their digests. Each member captures its state and
- * computes the digest when it applies the marker entry. The marker entry closes a session that cannot exist, so older
- * releases accept it and apply it without effect.
+ * computes the digest when it applies the marker entry. The marker is encoded as a command to close a nonexistent
+ * client session, so older releases apply it as a no-op.
  *
  * <p>If the application's code for capturing the state hangs, the marker entry would make all members hang at once.
  * That code is therefore tested on one member first.

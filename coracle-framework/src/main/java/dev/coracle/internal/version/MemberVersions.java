@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the version that each other member last reported. A member may have been rolled back since, so
- * {@link ClusterMinimumVersionRaiser} does not rely on these values. Thread-safe.
+ * Tracks the version that each other member last reported. {@link ClusterMinimumVersionRaiser} does not rely on these
+ * values, because a member may have been downgraded after its report. Thread-safe.
  */
 public final class MemberVersions implements MemberVersionProvider {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
@@ -126,8 +126,8 @@ public final class MemberVersions implements MemberVersionProvider {
     }
 
     /**
-     * Returns the IDs of the other members. Includes the peers from the cluster file, since a new member has not
-     * applied the first entries yet.
+     * Returns the IDs of the other members. The result includes the peers in the cluster file, because a new member may
+     * not yet have applied the log entries that list the members.
      */
     private SortedSet<Long> others() {
         MemberTable table = membership.get().table();

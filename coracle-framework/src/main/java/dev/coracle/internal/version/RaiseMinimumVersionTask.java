@@ -67,8 +67,8 @@ public record RaiseMinimumVersionTask(CompatibilityVersion version, Leader leade
 
     public static RaiseMinimumVersionTask read(ByteReader in, Leader leader) throws MalformedException {
         CompatibilityVersion version = CompatibilityVersion.read(in);
-        // Refuse a level below STATED_LEVEL. Such a requirement would allow members that cannot decode the log entry
-        // that records it, and they would stop.
+        // Reject a level below STATED_LEVEL. Members at such a level would meet the requirement, but would stop because
+        // they cannot decode the log entry that records it.
         ByteReader.require(
                 version.level() >= CompatibilityVersion.STATED_LEVEL,
                 "level",

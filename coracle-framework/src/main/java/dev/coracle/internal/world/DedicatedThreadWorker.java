@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A single-threaded worker that survives a full heap, because waiting, taking a task and repeating one allocate no
- * memory. The thread of a {@code ScheduledThreadPoolExecutor} can die while it waits, and its tasks then stay queued
- * until another one is added.
+ * A single-threaded worker that keeps running when the heap is full. It allocates no memory to wait, to take a task, or
+ * to reschedule a periodic task. A {@code ScheduledThreadPoolExecutor} is not used because its thread can run out of
+ * memory while waiting, which stalls its tasks until another one is added.
  */
 final class DedicatedThreadWorker implements World.Worker {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);

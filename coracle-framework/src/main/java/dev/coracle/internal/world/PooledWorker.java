@@ -6,7 +6,7 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.host.HostPools;
 import java.util.function.Consumer;
 
-/** A worker without a thread of its own: a serial queue whose tasks run on one of a host's pools. */
+/** A worker that has no thread of its own. It runs its tasks one at a time on one of the host's shared thread pools. */
 final class PooledWorker implements World.Worker, Agent {
     private final String name;
     private final Consumer<Throwable> onError;

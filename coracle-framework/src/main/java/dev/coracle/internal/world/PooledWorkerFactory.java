@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the work of a host's groups on its {@link HostPools}. */
+/** Provides a host's groups with workers that run on the host's shared thread pools, {@link HostPools}. */
 final class PooledWorkerFactory implements World.Pools {
     /**
      * How long the shutdown of a replica may wait for a thread of the shared pool. After this time it runs on a new,
@@ -109,8 +109,9 @@ final class PooledWorkerFactory implements World.Pools {
         @Override
         public void runToEnd(String name, Runnable task) {
             if (reserved) {
-                // This is the root group, whose shutdown gets a dedicated thread. That shutdown waits for all other
-                // groups to stop, and its thread must keep the JVM alive until the log is closed.
+                // A group with reserved threads, such as the root group, shuts down on a dedicated thread. The root
+                // group waits for all other groups to stop, and its thread must keep the JVM alive until the log is
+                // closed.
                 unshared.runToEnd(name, task);
                 return;
             }
@@ -127,8 +128,7 @@ final class PooledWorkerFactory implements World.Pools {
                 timer.repeat(() -> unshared.runToEnd(name, once), STOP_PATIENCE_NANOS);
                 pools.execute(Kind.SLOW, once);
             } catch (OutOfMemoryError e) {
-                // No thread could be obtained for the task. Rethrow, so that the caller runs the task on the calling
-                // thread.
+                // No thread could be started for the task. Rethrow, so that the caller runs the task itself.
                 timer.close();
                 throw e;
             }

@@ -115,8 +115,8 @@ final class Environment {
     /** Checks the invariants of every node. Called between commands. */
     void checkInvariants() {
         for (ScriptNode node : allNodes()) {
-            // Skip nodes in term 0. As in etcd's test runner, a node that starts from a snapshot does not initially
-            // know the snapshot's term.
+            // Skip a node that is still in term 0. If it started from a snapshot, its term is below the snapshot's
+            // term, as in etcd's test runner.
             if (plausible && node.raft.term() > 0) {
                 node.raft.checkInvariants();
             }

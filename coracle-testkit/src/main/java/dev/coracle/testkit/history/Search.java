@@ -22,22 +22,22 @@ import org.jspecify.annotations.Nullable;
  * when it was called. The algorithm is that of Wing and Gong (1993) with the memoization of Lowe (2017): each search
  * node, a {@link Configuration}, is examined once.
  *
- * <p>These rules keep the search short:
+ * <p>Answered operations are indexed by end time. A node's <em>rank</em> is the index of the first one that the node
+ * has not linearized yet. These rules keep the search short:
  *
  * <ul>
- * <li>Each step aims to append the remaining answered operation that ended first. The index of that operation is the
- * node's <em>rank</em>. Other operations are put before it only if it needs them. Every order can be built from such
- * steps.
- * <li>A read is appended at once if it may come next and the current state explains its output. This loses nothing: any
- * valid order that has the read later stays valid with the read moved here.
- * <li>Unanswered operations are tried last. Among those with equal inputs, only the one called first is tried. A node
- * is skipped if an earlier node has the same answered operations and state, and only a subset of its unanswered
- * operations.
- * <li>The node with the highest rank is continued first. Among nodes of equal rank, the one found first is continued.
+ *   <li>Each step aims to append the operation at the node's rank. Other operations are put before it only if it needs
+ *       them. Every order can be built from such steps.
+ *   <li>A read is appended immediately if it may come next and the current state explains its output. Any valid order
+ *       that has the read later stays valid with the read moved here.
+ *   <li>Unanswered operations are tried last. Among those with equal inputs, only the one called first is tried. A node
+ *       is skipped if an earlier node has the same answered operations and state, and only a subset of its unanswered
+ *       operations.
+ *   <li>The node with the highest rank is expanded first. Among nodes of equal rank, the one found first is expanded.
  * </ul>
  *
- * <p>A stale read, which a replica may answer from an old state, may be placed before its call. It must still come
- * before its return, and after those reads of the same replica that had returned when it was called.
+ * <p>A stale read, which a replica may answer from an old state, may be linearized before the time of its call. It must
+ * still come before its return, and after those reads of the same replica that had returned when it was called.
  */
 final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     /** How a search ended. */
@@ -92,8 +92,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
      */
     private final int[][] replicas;
     /**
-     * Like {@link #lowestCall}, but for scans over the stale reads of one replica. Element [r][i] is the earliest call
-     * time of the reads in {@code replicas[r]} from position i on.
+     * Lets a scan over one replica's stale reads stop early. Element [r][i] is the earliest call time of the reads in
+     * {@code replicas[r]} from position i on.
      */
     private final long[][] lowestReadCall;
     /**
@@ -109,9 +109,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
      */
     private final List<ArrayDeque<Configuration<S>>> waiting = new ArrayList<>();
     /**
-     * The low-priority work queues of the search, one for each {@code Configuration.rank}. A node moves here from
-     * {@link #waiting} when the search has tried appending answered operations to it, and has yet to try unanswered
-     * ones.
+     * The search nodes to which the search has yet to try appending an unanswered operation. A node moves here from
+     * {@link #waiting} once the answered operations have been tried. There is one queue for each
+     * {@code Configuration.rank}.
      */
     private final List<ArrayDeque<Configuration<S>>> waitingForOptional = new ArrayList<>();
 
@@ -248,10 +248,10 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Creates successors of the search node {@code from}, by trying to append one more operation to the node's partial
-     * linearization. This method is called up to three times per node, and queues the node again after the first two
-     * calls. The first call tries the earliest-ending answered operation that is not linearized yet. The second call
-     * tries the other answered operations. The third call tries the unanswered operations.
+     * Expands the search node {@code from}, by trying to append one more operation to its partial linearization. Each
+     * node is expanded in up to three calls, and is queued again between them. The first call tries the earliest-ending
+     * answered operation that is not linearized yet. The second tries the other answered operations, and the third
+     * tries the unanswered ones.
      */
     private void follow(Configuration<S> from) {
         int stage = from.stage++;
@@ -320,9 +320,8 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Tells whether {@code effects} contains an operation, other than {@code placed}, that the search node {@code from}
-     * has not linearized yet. Scans the array backwards, because the operations at its end are the least likely to be
-     * linearized.
+     * Returns whether the operation indexes in {@code effects} include one, other than {@code placed}, that the search
+     * node {@code from} has not linearized yet. The scan runs backwards, because a match is most likely at the end.
      */
     private boolean hasAnother(int[] effects, Configuration<S> from, int placed) {
         for (int at = effects.length - 1; at >= 0; at--) {
@@ -371,9 +370,9 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns the indexes of the answered operations that real-time order allows to be linearized next. {@code rank} is
-     * the index of the earliest-ending answered operation that is not linearized yet. An operation qualifies if it was
-     * called before operation {@code rank} ended, and is not a stale read.
+     * Returns the indexes of the answered operations that may be linearized next without violating real-time order.
+     * {@code rank} is the index of the remaining answered operation that ended first. The result has the operations
+     * that were called before that one ended, except for stale reads.
      */
     private int[] mayComeNext(int rank) {
         int[] known = mayComeNext[rank];
@@ -537,17 +536,16 @@ final class Search<S extends @Nullable Object, I, O extends @Nullable Object> {
     }
 
     /**
-     * Returns every model state that the search visited until it had linearized the answered operations with indexes 0
-     * to {@code rank}. Other states may be possible too, unless the search explored all alternatives. It did so if it
-     * was run exhaustively, or if it failed at an operation after {@code rank}.
+     * Returns the model states that the search visited on its way to linearizing the answered operations 0 to
+     * {@code rank}. The set is complete only if the search was exhaustive, or if it failed at a later operation.
      */
     Set<S> statesUntil(int rank) {
         return states(configuration -> configuration.fromRank <= rank);
     }
 
     /**
-     * Returns the states of the model that the search found right after it had linearized all the answered operations 0
-     * to {@code rank}.
+     * Returns the model states that the search reached with the step that finished linearizing the answered operations
+     * 0 to {@code rank}.
      */
     Set<S> statesAt(int rank) {
         return states(configuration -> configuration.fromRank <= rank && configuration.rank > rank);

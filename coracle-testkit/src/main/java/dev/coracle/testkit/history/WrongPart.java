@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A subset of a history's operations that is enough to show that the history is not linearizable. No order of these
- * operations produces the outputs that the clients saw. If the subset begins in the middle of the history, this holds
- * for every state that the checked system could have reached by then.
+ * operations produces the outputs that the clients saw. If the subset begins in the middle of the history, no order
+ * works from any state that the checked system could have reached by then.
  *
- * <p>The subset omits only operations that cannot explain the outputs. A retried operation is included with all of its
- * attempts or not at all.
+ * <p>An operation is left out only if including it could not make the outputs valid. A retried operation is included
+ * with all of its attempts or not at all.
  *
  * <p>The checker makes the subset small, but does not always find the smallest one.
  *

@@ -3,9 +3,9 @@ package dev.coracle.transport.http;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a peer may communicate with this node, after the transport has checked the protocol's headers. Use it
- * to match the peer's certificate against the node ID that it claims. It is called on the network thread, and must not
- * block.
+ * Decides whether a peer may communicate with this node, after the transport has checked the protocol's headers. An
+ * implementation can, for example, verify that the peer's certificate matches the node ID that the peer claims. The
+ * check runs on the network thread, and must not block.
  */
 @FunctionalInterface
 public interface Admission {

@@ -8,16 +8,16 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 
 /**
- * Closes a connection when a write fails. Netty keeps the connection open after an out-of-memory failure, and the
- * receiver would then misread the following bytes as the missing ones.
+ * Closes a connection when a write fails. By default, Netty keeps the connection open if a write runs out of memory.
+ * The receiver would then get a stream with a gap, and misread the bytes after it.
  */
 final class CloseOnFailedWrite extends ChannelOutboundHandlerAdapter {
     private CloseOnFailedWrite() {}
 
     /**
-     * Adds one instance of this handler at each end of a channel's pipeline. All other handlers must have been added
-     * before. The instance at the application's end detects a failure of an encoder. The instance at the socket's end
-     * detects a failed write of any buffer that an encoder produces.
+     * Installs this handler at both ends of a channel's pipeline. Call this after all other handlers have been added.
+     * The instance nearest the application detects exceptions from encoders. The instance nearest the socket detects a
+     * failed write of any buffer that an encoder produces.
      */
     static void guard(Channel channel) {
         channel.pipeline().addFirst(new CloseOnFailedWrite()).addLast(new CloseOnFailedWrite());

@@ -21,8 +21,9 @@ record GroupImage(
      * Returns a copy of this log without the committed entries up to the given index. This instance must not be used
      * afterward.
      *
-     * <p>It is safe to omit entries that the group compacted only after this image was taken. The journal records that
-     * allowed the compaction are synced to disk before the journal snapshot with this image takes effect.
+     * <p>The index may come from a compaction that happened after this image was taken. That is safe, because the
+     * journal records that justify the compaction are synced before the journal snapshot that contains this image takes
+     * effect.
      */
     GroupImage releasedUpTo(long index) {
         long base = Math.min(index, state.commit());
@@ -36,8 +37,8 @@ record GroupImage(
     }
 
     /**
-     * A snapshot received from the leader, and the entries after it. They replace the log when a hard state commits the
-     * snapshot.
+     * A snapshot received from the leader, and the entries after it. They replace the log once the stored commit index
+     * reaches the snapshot's index.
      */
     record Received(SnapshotMetadata snapshot, EntryChain chain) {
         Received copy() {

@@ -8,19 +8,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line of an export file. <b>The names of these records and of their components are the file's format.</b> A
- * component of type {@code byte[]} is a {@link SchemaTaggedValue}, which the file contains as JSON.
+ * One line of an entity export file. <b>Renaming a nested record or one of its components changes the file format.</b>
+ * A component of type {@code byte[]} is a {@link SchemaTaggedValue}, and is written to the file as JSON.
  *
- * <p>To add a kind of item, add a record here, read it in {@code ShardExporter}, and store and clear it in
- * {@code ShardImporter}. If it has a new kind of value, also extend {@code ExportLineJsonMapper.roleOf}.
+ * <p>To export a new kind of item, add a record here, read it in {@code ShardExporter}, and store and clear it in
+ * {@code ShardImporter}. If the item has a new kind of value, also extend {@code ExportLineJsonMapper.roleOf}.
  */
 public sealed interface ExportLine {
     Codec<ExportLine> CODEC = Codec.records(ExportLine.class);
 
     /**
-     * The first line of an export.
+     * The first line of an export file.
      *
-     * @param schemas the schemas of the file's values, by role
+     * @param schemas the schemas of the file's values, by the value's role, such as {@code state}
      */
     record Header(int version, String type, @Nullable Frozen frozen, List<String> paused, Map<String, byte[]> schemas)
             implements ExportLine {
@@ -33,7 +33,10 @@ public sealed interface ExportLine {
         }
     }
 
-    /** The last line of an export. A user who edits the file can remove the number of items. */
+    /**
+     * The last line of an export file. {@code items} is the item count, or null if a user who edited the file removed
+     * it.
+     */
     record End(@Nullable Long items) implements ExportLine {}
 
     /** A line that belongs to one entity. */
@@ -97,8 +100,10 @@ public sealed interface ExportLine {
     /**
      * The stored outcome of a command that had an idempotency key.
      *
-     * @param commandClass null if the outcome was stored before level 9. The result then has no tag
-     * @param commandSchema in Base64, the schema of the fingerprinted bytes if it is not the class's current schema
+     * @param commandClass the name of the command's class, or null if the outcome was stored before format level 9. In
+     *     that case the result has no schema tag
+     * @param commandSchema the Base64 schema with which the command was encoded for {@code fingerprint}, or null if
+     *     that is the current schema of the command's class
      */
     record IdempotencyKey(
             String key,
@@ -116,7 +121,7 @@ public sealed interface ExportLine {
         }
     }
 
-    /** A received message that has not run yet. The components are those of a {@link Letter}. */
+    /** A message that an entity has received but not yet processed. See {@link Letter} for the record components. */
     record Message(
             String key,
             String from,
@@ -135,13 +140,13 @@ public sealed interface ExportLine {
         }
     }
 
-    /** Stands in for an item that the leader could not convert to its current schema. */
+    /** A placeholder for an exported item that could not be converted to the current schema. */
     record Unconvertible(String key, String error) implements Item {}
 
-    /** Tells that a request for one entity has left out further rows of a table. */
+    /** Marks a table as truncated in the output for a single entity: the table has more rows than were returned. */
     record MoreRows(String key, String table) implements Item {}
 
-    /** The freeze during which a file was exported. */
+    /** Identifies the freeze (a pause of all writes) that was in effect during the export. */
     record Frozen(String id, List<String> otherTypes) {
         public Frozen {
             requireHex("frozen.id", id);
@@ -154,7 +159,7 @@ public sealed interface ExportLine {
         }
     }
 
-    /** The retry state of a parked timer or message. */
+    /** The retry state of a parked (failed or paused) timer or message. */
     record Parking(Instant since, int attempts, int endedLeaders, String reason, Instant nextAttempt, boolean forced) {
         public Parking {
             require("parked.since", since);

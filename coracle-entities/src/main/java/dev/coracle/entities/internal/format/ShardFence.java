@@ -4,26 +4,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records whether a shard is frozen, and the state of its last import. A shard that is frozen or has an unfinished import
- * runs no commands. Stored only from level 9.
+ * Records whether a shard is frozen (its writes are paused), and the state of its last import. A shard runs no commands
+ * while it is frozen or an import is unfinished. This record is stored only at format level 9 and above.
  */
 public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
     public static final ShardFence NONE = new ShardFence(null, null);
 
     /**
-     * A write pause of all entity types in a cluster.
+     * A freeze, which pauses writes to all entity types in a cluster.
      *
      * @param otherTypes the other entity types that were frozen together with this shard's type
-     * @param isExported whether the type was exported during this freeze, so that another cluster may have its data
+     * @param isExported whether this shard's type was exported during the freeze, in which case another cluster may now
+     *     have its data
      */
     public record Freeze(long id, List<String> otherTypes, boolean isExported) {}
 
     /**
-     * One run of an import.
+     * One attempt to import an export file into the shard.
      *
-     * @param items the number of items that this shard has stored, by which it recognizes a retried request
-     * @param checksum the checksum of the whole file, or 0 while loading
-     * @param freezeId the ID of the freeze during which the file was exported, or 0 if there was none or while loading
+     * @param items the number of items that this shard has stored; used to recognize a retried request
+     * @param checksum the checksum of the whole file, or 0 in the phase {@code LOADING}
+     * @param freezeId the ID of the freeze (write pause) during which the file was exported. It is 0 if there was no
+     *     freeze, and in the phase {@code LOADING}
      */
     public record Import(long runId, Phase phase, long items, long checksum, long freezeId) {}
 
@@ -46,7 +48,9 @@ public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
         return lastImport != null && lastImport.runId == runId && lastImport.phase == phase;
     }
 
-    /** Returns true if the shard has taken over its freeze from the file that it imported. */
+    /**
+     * Returns true if the shard's current freeze (write pause) is the one recorded in the export file that it imported.
+     */
     public boolean hasImportedFreeze() {
         return freeze != null && lastImport != null && lastImport.freezeId == freeze.id;
     }
@@ -66,7 +70,10 @@ public record ShardFence(@Nullable Freeze freeze, @Nullable Import lastImport) {
                 : "the entities are frozen, and run no commands until `coracle entities unfreeze`";
     }
 
-    /** Returns a closed shard's response to a request. Clients of all releases treat this kind as safe to retry. */
+    /**
+     * Returns the rejection that a frozen or importing shard sends. Its kind is {@code UNDECODABLE}, which clients of
+     * all releases treat as safe to retry.
+     */
     public ShardResponse rejection() {
         return ShardResponse.of(RequestFailureReason.of(RequestFailureReason.Kind.UNDECODABLE, reason()));
     }

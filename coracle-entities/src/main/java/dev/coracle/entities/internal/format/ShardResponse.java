@@ -22,7 +22,7 @@ public record ShardResponse(byte[] value, @Nullable RequestFailureReason problem
         return new ShardResponse(EMPTY.value, problem, null);
     }
 
-    /** Returns the encoded value, or throws the problem as a {@code RaftException}. */
+    /** Returns the encoded value, or throws a {@code RaftException} if the request failed. */
     public byte[] orThrow() {
         if (problem != null) {
             throw problem.exception();

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class CrashSuspectTracker {
     /**
-     * How far the previous leader's clock may have been ahead of this leader's clock. The previous leader may therefore
-     * have run a timer that, by this leader's clock, is due up to this much later.
+     * The assumed maximum amount by which the previous leader's clock was ahead of this leader's. A timer that is due
+     * within this margin may already have run on the previous leader, so it may have caused a crash.
      */
     private static final long CLOCK_MARGIN_MILLIS = 60_000;
 
@@ -29,8 +29,8 @@ final class CrashSuspectTracker {
     private static final long MAX_WAIT_MILLIS = 2000;
 
     /**
-     * How long a new leader delays its timers and messages during a crash loop. The delay lets other shards first retry
-     * the timers and messages that are suspected of causing the crashes.
+     * How long a new leader delays its timers and messages while the host keeps crashing. During the delay, other
+     * shards can retry the timers and messages that are suspected of causing the crashes.
      */
     private static final long HEAD_START_MILLIS = 10_000;
 
@@ -38,9 +38,8 @@ final class CrashSuspectTracker {
         int finished;
 
         /**
-         * The last timer or message that ran without a crash in this term. If the shard had no capacity for its
-         * results, it must run again. It is known to be harmless by then, so the leader logs no crash marker for the
-         * second run.
+         * The last timer or message that ran in this term without crashing the leader. It runs again if the shard had
+         * no capacity for its results. The leader does not log it as a crash suspect before that second run.
          */
         @Nullable
         PendingTimerOrMessage lastTried;
@@ -62,9 +61,9 @@ final class CrashSuspectTracker {
     }
 
     /**
-     * Returns whether this leader must not run any timers or messages yet. That is the case if the shard inherited
-     * suspected or failed ones, until a majority of the voters has a responsive state machine. A timer or message may
-     * be what hung the other replicas. Running it here could hang this replica too, which must keep serving clients.
+     * Returns whether this leader must not run any timers or messages yet. If the shard had failed or crash-suspected
+     * ones when this term began, the leader waits until a majority of the voters has a responsive state machine. One of
+     * those timers or messages may have hung the other replicas, and could hang this replica too.
      */
     boolean holdsAllJobs(DecidingStateMachine.Turn<?, ?> turn) {
         awaitsMajority = awaitsMajority && turn.respondingPart() <= 0.5;
@@ -75,8 +74,8 @@ final class CrashSuspectTracker {
      * Returns whether this shard should delay its timers and messages, so that another shard can first retry a timer or
      * message that is suspected of causing a crash.
      *
-     * <p>A timer or message is identified as the cause only when it crashes a leader twice. Without the delay, each
-     * restart could crash in a different shard, and no cause would ever be identified.
+     * <p>A timer or message is blamed only after it has crashed a leader twice. Without the delay, a different shard
+     * could crash the host after each restart, and nothing would ever be blamed.
      */
     boolean yieldsTo(CrossShardPoisonJobTracker neighbours, long nowMillis) {
         return Math.abs(nowMillis - beginMillis) < HEAD_START_MILLIS && neighbours.hasStaleMark(nowMillis);
@@ -98,8 +97,8 @@ final class CrashSuspectTracker {
     private boolean isInherited(PendingTimerOrMessage job) {
         return switch (job.lane()) {
             case INBOX -> job.id() <= inherited.receivedIndex();
-            // Any message in an entity's queue of blocked messages may have been in the previous leader's inbox. So all
-            // of them count as inherited, unless the shard had never received a message.
+            // Treat every blocked message as one that the previous leader may have run, because it may have been in
+            // that leader's inbox. The exception is a shard that had received no message before this term.
             case LINES -> inherited.receivedIndex() > 0;
             case TIMERS, RETRIES, PAUSED ->
                 job.id() <= inherited.progress().lastId() && job.dueMillis() <= beginMillis + CLOCK_MARGIN_MILLIS;

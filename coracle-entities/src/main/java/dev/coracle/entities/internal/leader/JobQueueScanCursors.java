@@ -30,7 +30,7 @@ final class JobQueueScanCursors {
     private final Map<PendingTimerOrMessage.Lane, ShardCountersAndCursors.Cursor> positions =
             new EnumMap<>(PendingTimerOrMessage.Lane.class);
 
-    /** The services that skipped timers and messages are waiting for. */
+    /** The services that were not ready when a timer or message needed them, causing it to be skipped. */
     final Set<Class<?>> awaitedServices = new HashSet<>();
 
     private Set<String> paused = Set.of();
@@ -44,9 +44,9 @@ final class JobQueueScanCursors {
     boolean isOutage;
 
     /**
-     * The log index of the shard state from which the leader computed its last proposed batch of changes, or -1. If the
-     * next batch is computed from the same index, the state has not changed, so the proposed batch must have been
-     * rejected.
+     * Detects that the leader's last proposed batch of changes was rejected. Holds the log index of the shard state
+     * from which that batch was computed, or -1. If the next batch starts from the same index, the last batch was not
+     * applied.
      */
     long proposedBasis = -1;
 
@@ -77,8 +77,8 @@ final class JobQueueScanCursors {
 
     void save(TimerAndMessageQueue jobs) {
         for (PendingTimerOrMessage.Lane lane : PendingTimerOrMessage.Lane.values()) {
-            // The position in the queue of paused timers and messages is always saved here, because the shard's
-            // replicated metadata has no cursor for that queue.
+            // Always save the scan position of the PAUSED queue, because the shard's replicated metadata does not store
+            // one for that queue.
             if (lane == PendingTimerOrMessage.Lane.PAUSED
                     || (lane != PendingTimerOrMessage.Lane.INBOX
                             && jobs.indexOf(lane).hasSkipped())) {

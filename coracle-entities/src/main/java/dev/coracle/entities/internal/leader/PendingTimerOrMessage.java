@@ -10,10 +10,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pending timer or message, which the leader runs as a command.
+ * A job: a pending timer or message, which the leader runs as a command.
  *
- * @param row the key of the row that stores this job. That row is a timer, a message in the inbox, a message in an
- *     entity's queue of blocked messages, or a failed or paused (parked) timer or message
+ * @param row the key of the row that stores this job. The row holds a timer, an inbox message, a blocked message, or a
+ *     parked (failed or paused) job
  * @param id distinguishes this job from an earlier or later job that is stored under the same key
  * @param timerRow the key of the timer's row, or null for a message
  */

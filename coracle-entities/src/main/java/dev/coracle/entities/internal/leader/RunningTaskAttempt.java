@@ -15,19 +15,19 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt at a task, from its start until the shard has committed its outcome. The attempt holds a slot of its type's
- * limit until it has an outcome. Thread-safe.
+ * One attempt to run a task, from its start until the shard has committed its outcome. Until it has an outcome, the
+ * attempt counts toward the concurrency limit of its task type. Thread-safe.
  */
 final class RunningTaskAttempt<S, I> implements Runnable {
     /**
-     * How an attempt has ended.
+     * The outcome of an attempt to run a task.
      *
      * @param command the encoded command that the handler returned, or null
      * @param failure the reason why the attempt failed, or null if it succeeded
-     * @param mayGiveUp false if the handler could not be called
+     * @param mayGiveUp whether this failure may end the task's retries; false if the handler could not be called
      */
     record Outcome(byte @Nullable [] command, @Nullable String failure, boolean mayGiveUp) {
-        /** Created in advance, so that an attempt releases its slot even if the heap is full. */
+        /** A generic failure. It is preallocated so that an attempt can end even if the heap is full. */
         static final Outcome UNEXPLAINED = failed("the handler failed");
 
         static Outcome notCalled(String reason) {
@@ -54,7 +54,10 @@ final class RunningTaskAttempt<S, I> implements Runnable {
     private @Nullable Thread thread;
     private @Nullable Outcome outcome;
 
-    /** Whether the outcome has been offered to a batch. Used only on the applier thread. */
+    /**
+     * Whether the leader has tried to add this attempt's outcome to a batch of changes. Used only on the applier
+     * thread.
+     */
     boolean wasOffered;
 
     RunningTaskAttempt(
@@ -144,7 +147,8 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         synchronized (this) {
             if (thread != null) {
                 thread = null;
-                // Clear the interrupt of a timeout, so that it cannot reach the thread's next attempt.
+                // A timeout may have interrupted this thread. Clear the flag, so that it does not affect the thread's
+                // next task.
                 Thread.interrupted();
             }
             isInTime = outcome == null;
@@ -159,7 +163,10 @@ final class RunningTaskAttempt<S, I> implements Runnable {
         return isInTime;
     }
 
-    /** Fails the attempt, interrupts its handler and frees its slot, unless the attempt has already ended. */
+    /**
+     * Fails this attempt, interrupts its handler, and stops counting it toward the concurrency limit. Does nothing if
+     * the attempt has already ended.
+     */
     synchronized void abandon(String reason) {
         if (outcome == null) {
             outcome = Outcome.failed(reason);

@@ -27,11 +27,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Starts the attempts at a shard's tasks on its leader, and adds their outcomes to batches. Starting an attempt writes
- * nothing, so the next leader simply repeats each attempt whose outcome was not committed. Thread-safe.
+ * Runs a shard's tasks on its leader, and adds the outcome of each attempt to the leader's next batch of changes. The
+ * start of an attempt is not logged, so a new leader repeats each attempt whose outcome was not committed. Thread-safe.
  */
 public final class ShardTaskRunner {
-    /** The interval at which a leader looks again for a handler that is missing. */
+    /** The interval at which the leader checks whether a missing task handler has been registered. */
     private static final long HANDLER_POLL_MILLIS = 500;
 
     private static final long UNKNOWN_TERM = -1;
@@ -45,7 +45,10 @@ public final class ShardTaskRunner {
     /** The attempts whose outcomes have not been applied, by task ID. */
     private final Map<Long, RunningTaskAttempt<?, ?>> attempts = new LinkedHashMap<>();
 
-    /** The two queues of each type of task that this leader has run, by the type's stored name. */
+    /**
+     * The queue of first attempts and the queue of retries for each task type that this leader has run, by the type's
+     * stored name.
+     */
     private final Map<String, List<TaskQueueScanner>> queues = new HashMap<>();
 
     /** The term in which this replica leads, or 0. */
@@ -89,8 +92,8 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Starts the attempts that are due, and returns a source that adds one outcome to the batch per step. Must be called
-     * before anything else changes the batch.
+     * Starts the tasks that are due. Each call of the returned supplier adds one finished attempt's outcome to the
+     * batch, and returns whether more remain. Call this method before anything else changes the batch.
      *
      * @param paused the names of the paused task types
      */
@@ -121,7 +124,7 @@ public final class ShardTaskRunner {
                         && !paused.contains(EntityAdmin.ALL_CLASSES)
                         && !paused.contains(name)
                         && !paused.contains(type.name())
-                        // Let the outcomes catch up, so that their number stays bounded.
+                        // Start no new tasks while too many outcomes are waiting to be written.
                         && ended.size() <= ShardBatchBuilder.MAX_ROUNDS;
                 startDue(name, type, mayStart, batch, turn);
             }
@@ -134,8 +137,8 @@ public final class ShardTaskRunner {
                 attempt.wasOffered = true;
                 isWritten = outcomes.write(attempt, batch);
                 if (!isWritten) {
-                    // The batch may stay empty, and only the next turn forgets this attempt and resumes starting
-                    // others.
+                    // This attempt is obsolete. Schedule another pass to discard it and start other tasks, because an
+                    // empty batch would not trigger one.
                     wakeIn(1, batch);
                 }
             }
@@ -144,9 +147,9 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Times out overdue attempts, and returns the attempts whose outcomes still have to be written. An attempt is forgotten
-     * only once its task's row has changed, because a batch with its outcome may have been rejected. Only the rows of offered
-     * outcomes are read here, because reading all rows would leave the batch no time to write any outcome.
+     * Times out overdue attempts, and returns the attempts whose outcomes still have to be written. A batch that
+     * contains an outcome may be rejected, so an attempt is discarded only once its task's row has changed. To save
+     * time, that row is checked only if the outcome was already passed to an earlier batch.
      */
     private List<RunningTaskAttempt<?, ?>> collectEnded(
             List<RunningTaskAttempt<?, ?>> known, UncommittedBatchState batch) {
@@ -198,7 +201,10 @@ public final class ShardTaskRunner {
         }
     }
 
-    /** Starts or skips the first task of a queue. Returns false if the queue has no due task or gets no slot. */
+    /**
+     * Starts or skips the first task of a queue. Returns false if no task is due, or if the task type's concurrency
+     * limit is reached.
+     */
     private <S, I> boolean startNext(
             TaskQueueScanner queue,
             TaskDefinition<S, I> type,
@@ -248,8 +254,8 @@ public final class ShardTaskRunner {
     }
 
     /**
-     * Notes the tasks that a batch has added to the queues, and wakes the leader. A batch whose proposal has timed out can
-     * still be applied, after the leader has found nothing to do.
+     * Updates the queues with the tasks that an applied batch has added, and wakes the leader. The leader may be idle
+     * at this point, because a batch can still be applied after its proposal has timed out.
      */
     public void onApplied(Batch batch) {
         synchronized (attempts) {
@@ -262,7 +268,7 @@ public final class ShardTaskRunner {
         environment.wake();
     }
 
-    /** Returns the leader's warnings about the queued tasks. */
+    /** Returns the leader's status warnings about queued tasks, such as tasks that have no handler. */
     public List<String> warnings(Map<String, TaskCounts> counts) {
         List<String> warnings = new ArrayList<>();
         counts.forEach((name, count) -> {

@@ -16,10 +16,10 @@ final class TaskQueueScanner {
     final TaskConcurrencyLimit.Requester requester;
     private final byte[] prefix;
 
-    /** No task before this key still has to be started. */
+    /** The row key at which the next scan of the queue starts. No task with a lower key needs to be started. */
     private byte[] position;
 
-    /** A lower bound for the due time of the task at {@link #position}. */
+    /** A time before which no task at or after {@link #position} is due. */
     private long dueMillis = Long.MIN_VALUE;
 
     TaskQueueScanner(String type, boolean isRetry, Runnable wake) {
@@ -49,7 +49,10 @@ final class TaskQueueScanner {
         position = RowKeys.after(position);
     }
 
-    /** Moves the position back if a batch has added the given key to this queue. */
+    /**
+     * Handles a newly written row key. If it belongs to this queue and precedes the scan position, moves the position
+     * back to it.
+     */
     void onAdded(byte[] key) {
         if (Arrays.equals(key, 0, Math.min(prefix.length, key.length), prefix, 0, prefix.length)
                 && Arrays.compareUnsigned(key, position) < 0) {

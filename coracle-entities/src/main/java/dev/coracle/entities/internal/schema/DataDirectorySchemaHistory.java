@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a host's data directory remembers about an entity type: the versions that have run, and the schemas of the last
- * one. The directory records a version only after a shard has accepted it, so a restart cannot turn an undeclared change
- * into a rollback.
+ * The history of an entity type in a host's data directory: the application versions that have run, and the schemas of
+ * the last one. A version is recorded only after it has passed a shard's schema check. Otherwise a rejected version
+ * would count as an allowed rollback after a restart.
  */
 record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     private static final Logger LOG = LoggerFactory.getLogger(Entities.class);
@@ -27,7 +27,8 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     /**
      * The content of the file {@code schemas-TYPE}.
      *
-     * @param versions the IDs of the versions that the directory or its shards have run, oldest first
+     * @param versions the IDs of the entity type's versions that have run on this host or led one of its shards, oldest
+     *     first
      */
     private record Content(List<Long> versions, SchemaHistory last, List<byte[]> schemas) {}
 
@@ -42,12 +43,18 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
         return new RecordedSchemas(own, content.last, schemas);
     }
 
-    /** Returns the schemas with which an earlier release wrote values. The result is empty if they are unknown. */
+    /**
+     * Returns the schemas from the legacy schema file of earlier Coracle releases. The result is empty if that file is
+     * missing or unreadable.
+     */
     RecordedSchemas legacySchemas() {
         return legacy().toHistory(own);
     }
 
-    /** Returns true if the host has had no replica of the type since its last start, and may have missed versions. */
+    /**
+     * Returns true if the host has had no replica of this entity type since its last start. Its schema history may then
+     * be out of date.
+     */
     boolean hasNoReplicas() {
         byte[] bytes = store.read();
         return bytes != null && bytes.length == 0;
@@ -58,8 +65,9 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     }
 
     /**
-     * Returns true if the running version has run here before, and the given versions of a shard include one that is not
-     * known to be older. A shard that has only older versions, such as a restored one, must be checked in full.
+     * Returns true if running the current version on a shard counts as a rollback. {@code shardVersions} are the
+     * versions that have led the shard. The current version must have run on this host before, and at least one of the
+     * shard's versions must not be known to be older.
      */
     boolean isRollbackFrom(List<Long> shardVersions) {
         List<Long> versions = versions();
@@ -68,14 +76,17 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
                 || (position >= 0 && !versions.subList(0, position).containsAll(shardVersions));
     }
 
-    /** Records that the running version has been accepted by a shard with the given history. */
+    /**
+     * Adds the running version to this history, together with the versions in a shard's history. Called after the
+     * running version has passed that shard's schema check.
+     */
     void record(SchemaHistory shard) {
         synchronized (store) {
             Content before = read();
             Set<Long> versions = new LinkedHashSet<>(versions());
             versions.addAll(shard.versions());
             versions.add(own.id);
-            // Stay tagged if another shard has already switched to tags.
+            // Once any shard writes its values with schema tags, keep that fact recorded.
             RecordedSchemas last = RecordedSchemas.empty(own)
                     .withOwnVersion(shard.isTagged() || (before != null && before.last.isTagged()));
             List<byte[]> schemas = last.history.entries().stream()

@@ -9,10 +9,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The codec of an entity state, a table row, a request or a result, in the schema of the running version. A
- * {@link VersionedCodec} adds the schemas of other versions.
+ * Encodes and decodes an entity's state, table row, request or result, using only the running version's schema. A
+ * {@link VersionedCodec} also handles the schemas of other versions.
  */
-@SuppressWarnings({"unchecked", "NullAway"}) // The wrapped codec has type T, and may decode null.
+@SuppressWarnings({"unchecked", "NullAway"}) // The codec's values have type T, and may be null.
 public final class EntityValueCodec<T extends @Nullable Object> {
     public static final EntityValueCodec<EntityReport> REPORTS = new EntityValueCodec<>("report", EntityReport.class);
     public static final EntityValueCodec<ParkedWork> PARKED = new EntityValueCodec<>("parked work", ParkedWork.class);
@@ -81,7 +81,10 @@ public final class EntityValueCodec<T extends @Nullable Object> {
         return (T) codec.decode(bytes);
     }
 
-    /** Returns a response with the given value, which includes the schema if the caller has another one. */
+    /**
+     * Returns a response with the given value. The response also includes this codec's schema if the caller's schema
+     * checksum differs.
+     */
     public ShardResponse answer(byte[] value, int callersChecksum) {
         return new ShardResponse(value, null, callersChecksum == checksum ? null : shape);
     }

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Compares the running version of an entity type with the schemas that stored values may have. */
+/** Checks whether the running version of an entity type can read values that were stored with the recorded schemas. */
 record SchemaChangeCheck(RecordedSchemas recorded) {
     /** Returns a description of each undeclared change, together with the declaration that is missing. */
     List<String> undeclaredChanges() {
@@ -21,7 +21,9 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
                 .toList();
     }
 
-    /** Returns a warning for each field that is assumed to be renamed in place. */
+    /**
+     * Returns a warning for each field that is assumed to be renamed, because a new field has its position and type.
+     */
     List<String> assumedRenames() {
         return recorded.history.entries().stream()
                 .filter(Entry::isLive)
@@ -32,7 +34,10 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
                 .toList();
     }
 
-    /** Returns the roles whose values a release before level 9 would misread if the running version wrote them. */
+    /**
+     * Names the kinds of value, such as the state, that need schema tags. A release below format level 9 would misread
+     * them as the running version writes them.
+     */
     List<String> changesThatNeedTags() {
         List<String> roles = new ArrayList<>();
         for (Entry entry : recorded.history.entries()) {
@@ -47,7 +52,10 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         return roles;
     }
 
-    /** Returns the history without the schemas that the running version cannot read, whose loss an operator accepts. */
+    /**
+     * Returns the history with every schema that the running version cannot read marked as unused. Used when an
+     * operator accepts the loss of such values.
+     */
     RecordedSchemas withoutUnreadableSchemas() {
         return recorded.withEntries(recorded.history.entries().stream()
                 .map(entry -> problemsOf(entry).isEmpty() ? entry : entry.retired())
@@ -75,7 +83,8 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
             problems.add("The class of the " + entry.role() + " has changed. Add a table with another name");
         } else {
             problems.addAll(conversion.problems);
-            // A field that takes the place of one that was rolled back is unrelated to it.
+            // Report an assumed rename as a problem if a rollback removed the old field. A new field in the same
+            // position is unrelated to that field.
             entry.unknownFields().stream()
                     .map(conversion.assumedRenames::get)
                     .filter(Objects::nonNull)
@@ -83,8 +92,8 @@ record SchemaChangeCheck(RecordedSchemas recorded) {
         }
         Set<String> used = recorded.declarationsFor(entry);
         for (String needed : entry.declarations()) {
-            // If a function now converts the whole record, its fields no longer need to be declared as renamed or
-            // dropped.
+            // A deleted declaration for "Type.field" is no problem if a conversion function for the whole "Type"
+            // replaces it.
             if (!used.contains(needed) && !used.contains(needed.replaceFirst("\\..*", ""))) {
                 problems.add("The declaration for " + needed + " was deleted, but stored values may still need it."
                         + " Restore it, and run `coracle entities migrate` before you delete it");

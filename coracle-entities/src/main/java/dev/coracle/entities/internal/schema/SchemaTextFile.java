@@ -18,11 +18,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The text file in which an application's repository keeps the stored schemas of an entity type.
+ * The text file in an application's source repository that records the schemas of an entity type.
  *
- * <p>Each line describes a role, or a field of the less indented line above it, as {@code name: kind Class}. The class is
- * omitted if it equals the kind. An enum constant has only a name. {@code name: ^2} refers to the type that is two levels
- * up, and thereby describes a recursive type.
+ * <p>Each line has the form {@code name: kind Class}. A top-level line describes a stored value, such as the entity's
+ * state. An indented line describes a field of the enclosing line's type. The class is omitted if it equals the kind.
+ * An enum constant has only a name. A recursive type is written as {@code name: ^2}, which refers to the type two
+ * levels up.
  */
 public final class SchemaTextFile {
     private static final String HEADER =
@@ -116,7 +117,10 @@ public final class SchemaTextFile {
         return new RecordedSchemas(version, new SchemaHistory(0, true, entries, List.of(), List.of(), tables), schemas);
     }
 
-    /** Adds a line's field to the type above it. Returns false if the line is invalid. */
+    /**
+     * Parses a line as a field, and adds that field to its enclosing type in {@code parents}. Returns false if the line
+     * is invalid.
+     */
     private static boolean addLine(String line, List<ValueType> parents) {
         Matcher parts = LINE.matcher(line);
         if (line.length() > 4 * MAX_DEPTH || !parts.matches()) {

@@ -46,7 +46,7 @@ public final class ShardState {
     private final RowStore rows;
     private final CrossShardPoisonJobTracker neighbours;
 
-    // Replaced only by setEnvironment, before the replica starts.
+    // These three fields are assigned only by setEnvironment, before the replica starts.
     ShardBatchBuilder batcher;
     EntityQueryHandler queries;
     ShardTaskRunner tasks;

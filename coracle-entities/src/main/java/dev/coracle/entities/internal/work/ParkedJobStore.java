@@ -7,8 +7,8 @@ import dev.coracle.entities.internal.rows.UncommittedRowOverlay;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the parked timers and messages: those that have failed or are paused. Invariant: each has one entry in the
- * retry index.
+ * Stores the parked timers and messages, which are those that have failed or are paused. Each one also has exactly one
+ * entry in {@code retries}, the index by retry time.
  */
 public final class ParkedJobStore {
     private final UncommittedRowOverlay rows;

@@ -27,9 +27,8 @@ final class Inbound extends Http2FrameListenerDecorator {
     private static final int FRAME_OVERHEAD_BYTES = 160;
 
     /**
-     * The maximum number of open HTTP/2 streams on one connection whose gRPC call is not active. Such streams exist
-     * because a stream stays open after its call has ended, until the client has read the final status and closed its
-     * side.
+     * The maximum number of HTTP/2 streams per connection that may be open without an active gRPC call. A stream stays
+     * open after its call has ended, until the client has read the final status and closed its side.
      */
     private static final int MAX_STREAMS_WITHOUT_CALL = 1024;
 
@@ -132,9 +131,8 @@ final class Inbound extends Http2FrameListenerDecorator {
         private long frameBytes;
 
         /**
-         * The size of the stream's outbound flow-control window at the last call of {@link #hasSentMore}, plus any
-         * increases since then. Sending shrinks the actual window, so a difference from this value shows that data has
-         * been sent.
+         * The size that the stream's outbound flow-control window would have if nothing had been sent since the last
+         * call of {@link #hasSentMore}. If the actual size differs, data has been sent.
          */
         private long untouchedWindow;
 

@@ -24,16 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A call that waits to acquire a lock or to win an election. The call joins the queue by writing the key
- * {@code name/<lease in hex>}, so calls with the same lease share one queue position. If the call is canceled or fails
- * while it waits, the key is deleted.
+ * A call that waits to acquire a lock or to win an election. The call joins the queue of waiters by writing the key
+ * {@code name/<lease in hex>}, so calls with the same lease share one position. If the call is canceled or fails while
+ * it waits, the key is deleted.
  *
- * <p>That deletion can be delayed, for example by a network partition, until the client has retried on another member
- * and holds the lock. To keep the lock safe, a call rewrites its key if the key already exists (unlike in etcd), and a
- * deletion applies only to the key version that its own call wrote.
+ * <p>A network partition can delay that deletion. Meanwhile the client may retry on another member and acquire the
+ * lock, and the late deletion must not release it. A deletion therefore applies only to the key version that its own
+ * call wrote, and a retry rewrites the existing key (unlike in etcd).
  */
 final class Contender {
-    /** The TTL of the lease that etcd grants to a caller without one. That lease is never renewed. */
+    /**
+     * The TTL of the lease that is granted automatically if a caller supplies no lease, as in etcd. That lease is never
+     * renewed.
+     */
     private static final long DEFAULT_TTL_MILLIS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Contender.class);
@@ -144,10 +147,10 @@ final class Contender {
     }
 
     /**
-     * Returns the operation to run if this call's key is already in the lock's queue. An abandoned earlier call may
-     * still have a deletion of that key in flight, which applies only to the key version that the earlier call wrote.
-     * The operation therefore normally rewrites the key, which makes the deletion fail. If the earlier call acquired
-     * the lock, no deletion is pending, and the key is rewritten only if its value must change.
+     * Returns the operation to run if an earlier call has already put this call's key in the lock's queue. If the
+     * earlier call was abandoned, its deletion of the key may still be in flight. The operation rewrites the key, so
+     * that this deletion no longer matches the key's version. If the earlier call acquired the lock, no deletion is
+     * pending, and the key is rewritten only to change its value.
      */
     private Op takeOver(Op.Put put) {
         Op.Put again = setsValue ? put : new Op.Put(put.key(), ByteString.EMPTY, 0, 0, true, true, false);
@@ -165,8 +168,8 @@ final class Contender {
      * been deleted. In all other cases, the call waits until its own key or the key directly ahead of it changes.
      * Releasing a lock therefore wakes only one waiter.
      *
-     * @param fresh whether this call has just written its key. If so, any local state that includes the write is recent
-     *     enough to decide the call
+     * @param fresh whether this call has just written its key. If so, the local state is recent enough once it includes
+     *     that write, and no read from the cluster is needed
      */
     private void look(Enqueued own, boolean fresh) {
         endWaits();

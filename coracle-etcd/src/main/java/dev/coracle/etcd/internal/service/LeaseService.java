@@ -72,8 +72,8 @@ public final class LeaseService {
     }
 
     /**
-     * Returns an exception handler that converts a "lease not found" failure into a normal response with the given TTL,
-     * and rethrows all other failures.
+     * Returns an exception handler that converts a "lease not found" failure into a normal lease response that reports
+     * {@code ttlSeconds}. The handler rethrows all other failures.
      */
     static Function<Throwable, Response> ifUnknown(Backend backend, long id, long ttlSeconds) {
         return failure -> {

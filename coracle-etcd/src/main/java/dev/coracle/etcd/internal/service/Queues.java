@@ -19,7 +19,7 @@ final class Queues {
         return Span.prefix(name.concat(SLASH));
     }
 
-    /** Begins a transaction whose condition is that the given queue key still exists with the same create revision. */
+    /** Builds a transaction that applies only if the given queue key still exists and has not been recreated. */
     static Op.Txn ifPresent(Parsers.LeaderKey place) {
         return Op.when(Compare.createRevision(Span.of(place.key()), place.createRevision()));
     }

@@ -53,9 +53,9 @@ record ClockSkewMeasurement(boolean confirmed, long correctionMillis, List<Long>
     }
 
     /**
-     * Returns the clock reading to treat as correct, or null if there is none. The first choice is a clock with which a
-     * majority agrees. The second choice is a clock with which a majority agreed earlier, which helps when one of three
-     * voters is down. The last choice is the median.
+     * Returns the clock reading to treat as correct, or null if none can be chosen. Clocks with which a majority of the
+     * voters agrees are preferred. If there are none, as can happen when one of three voters is down, clocks with which
+     * a majority agreed earlier are used. The last resort is the median of all readings.
      */
     private static @Nullable Answer referenceOf(List<Answer> sorted, int voters) {
         List<Answer> best = sorted.stream()

@@ -38,9 +38,9 @@ public final class DueTimerProposer {
     private boolean firing;
 
     /**
-     * The maximum number of timers to fire in one batch of proposals. A firing timer can schedule a new timer that is
-     * due before the remaining timers of the batch. The remaining proposals are then out of order and have no effect,
-     * so this limit is lowered when that happens.
+     * The maximum number of timers to fire in one batch of proposals. When a timer fires, it can schedule a new timer
+     * that is due before the rest of the batch. Timers must fire in order, so the rest of the batch then has no effect,
+     * and this limit is lowered.
      */
     private int batchLimit = MAX_IN_FLIGHT;
 

@@ -28,7 +28,7 @@ public final class MessageAckFetcher {
     private final LongSupplier readyTerm;
 
     /**
-     * Creates the check for one group.
+     * Creates the fetcher for one group.
      *
      * @param readyTerm supplies the last term in which this member was the leader and had applied all entries of
      *     earlier leaders
@@ -45,9 +45,9 @@ public final class MessageAckFetcher {
     }
 
     /**
-     * Prepares this group to accept a batch of messages from another group, and then calls {@code next}. First records
-     * in the log which group the sender's name refers to. Then acknowledges, in the log, all messages that the sender
-     * has received from this group.
+     * Prepares this group to accept a batch of messages from another group, the sender, and then calls {@code next}.
+     * First, logs which group the sender's name refers to. Then asks the sender which of this group's own messages it
+     * has received, and logs those as delivered.
      *
      * @param next receives the deadline for appending the batch's messages to the log
      */
@@ -72,7 +72,7 @@ public final class MessageAckFetcher {
 
     private void ask(InterGroupMessageBatch batch, long deadlineNanos, Reply<?> reply, LongConsumer next) {
         OutboxAddress address = OutboxAddress.ofGroup(batch.senderName());
-        // A sender on an older host (format level 7) sends no cluster ID, and cannot be asked which messages it has
+        // A cluster ID of 0 means that the sender runs format level 7, which cannot be asked which messages it has
         // received.
         if (isFromOwnSet(batch) || batch.senderCluster() == 0 || !state.hasPending(address)) {
             next.accept(deadlineNanos);
@@ -102,9 +102,9 @@ public final class MessageAckFetcher {
         if (state.countUpTo(address, receipt.last()) == 0) {
             next.accept(deadlineNanos);
         } else {
-            // Give the incoming messages a new deadline once the acknowledgement is applied. With a slow state machine,
-            // the acknowledgement may use up the sender's whole deadline. That could happen on every retry, so the
-            // messages would never be appended.
+            // Log the acknowledgement, and then give the incoming messages a new deadline. With a slow state machine,
+            // applying the acknowledgement could use up the original deadline on every retry, and the messages would
+            // never be appended.
             proposals.propose(
                     new OutboxAndTimerLogEntry.Acknowledge(receipt.mark(), Map.of(address, receipt.last())),
                     ReplyCallbackFactory.onDone(

@@ -43,8 +43,8 @@ public final class OutboxAndTimerEnablementPolicy {
     private final @Nullable OutboxAndTimerEnablementProposer effects;
 
     /**
-     * Whether an attempt to enable effects has failed because some member's version may not support them. Once this is
-     * true, commands no longer wait for such an attempt.
+     * Whether an attempt to enable events, messages and timers has failed because a member might be too old to support
+     * them. Once this is true, commands are proposed without first making such an attempt.
      */
     private volatile boolean refused;
 
@@ -65,8 +65,8 @@ public final class OutboxAndTimerEnablementPolicy {
         this.timing = proposals.timing();
         since = settings.effectsSince;
         CompatibilityVersion needed = new CompatibilityVersion(CompatibilityVersion.EFFECTS.level(), false, since);
-        // If every version of the application has used effects (since == 0), assume that a member that is down supports
-        // them, instead of waiting for that member.
+        // since == 0 means that every version of the application has used events, messages or timers. In that case,
+        // assume that an unreachable member supports them, instead of waiting for it.
         OutboxAndTimerEnablementProposer.VersionCheck check = since == 0
                 ? (deadline, reply, next) -> versions.unlessAnyIsOlder(needed, deadline, reply, next)
                 : (deadline, reply, next) -> gate.pass(needed, deadline, reply, next);
@@ -98,16 +98,16 @@ public final class OutboxAndTimerEnablementPolicy {
     }
 
     /**
-     * Runs {@code next} once the log entries that must precede a command have been applied. These entries enable
-     * effects if necessary, and record the version that the command needs.
+     * Runs {@code next} once a command may be appended to the log. If necessary, first logs and applies the entries
+     * that enable events, messages and timers, and that raise the group's required version to {@code needed}.
      */
     void beforeCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         beforeEffects(needed, deadlineNanos, reply, () -> logVersion.await(needed, deadlineNanos, reply, next));
     }
 
     /**
-     * Runs {@code next} once the group's log records the version that a command needs. Used for groups that have
-     * neither effects (events, messages and timers) nor idempotency keys.
+     * Runs {@code next} once the group's log requires at least version {@code needed} of its members. Used for commands
+     * of groups that have no events, messages, timers or idempotency keys.
      */
     void beforePlainCommand(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         logVersion.await(needed, deadlineNanos, reply, next);
@@ -115,8 +115,8 @@ public final class OutboxAndTimerEnablementPolicy {
 
     /**
      * Runs {@code next} once an operator's command may be appended to the log. If the group was restored under a new
-     * name, the entries that suspend its effects are appended first. In the opposite order, they would undo an
-     * operator's command to resume the effects.
+     * name, first appends the entries that suspend its events, messages and timers. If those entries came later, they
+     * could undo an operator's command to resume.
      */
     void beforeOperator(long deadlineNanos, Reply<?> reply, Runnable next) {
         identity.await(deadlineNanos, reply, () -> logVersion.await(deadlineNanos, reply, next));
@@ -132,8 +132,8 @@ public final class OutboxAndTimerEnablementPolicy {
                 || versions.required().application() >= since) {
             effects.await(deadlineNanos, reply, next);
         } else if (!refused && !hasHistory.getAsBoolean()) {
-            // Try to enable effects first, so that a new cluster of an already upgraded application does not drop the
-            // effects of its first commands.
+            // The group has applied no command yet. Try to enable events, messages and timers first, so that those of
+            // its first commands are not dropped.
             effects.await(
                     deadlineNanos,
                     ReplyCallbackFactory.of(none -> {}, failure -> goOnIfRefused(failure, reply, next)),
@@ -153,8 +153,8 @@ public final class OutboxAndTimerEnablementPolicy {
     }
 
     /**
-     * Runs {@code next} once messages from other groups may be appended to the log. This requires that all members
-     * support the version {@code needed}, and that the group's ID for exchanging messages is in the log.
+     * Runs {@code next} once messages from other groups may be appended to the log. Two conditions must hold: all
+     * members support the version {@code needed}, and the log records the ID under which this group exchanges messages.
      */
     void beforeMessages(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable next) {
         gate.pass(
@@ -164,7 +164,7 @@ public final class OutboxAndTimerEnablementPolicy {
                 () -> beforeCommand(needed, deadlineNanos, reply, () -> identity.await(deadlineNanos, reply, next)));
     }
 
-    /** Returns whether the group needs no further call of {@link #advance} to enable its effects. */
+    /** Returns whether {@link #advance} has no steps left for enabling the group's events, messages and timers. */
     boolean isComplete() {
         boolean begun = effects == null ? !state.origin().hasBegun() || identity.isApplied() : effects.isApplied();
         return begun && (!state.origin().hasBegun() || versions.required().covers(CompatibilityVersion.EFFECTS));

@@ -25,9 +25,9 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
     public static final String RECEIVED = "received messages";
 
     /**
-     * The number of bytes that a group may always use in each category that has a limit, such as timers. This applies
-     * even if the memory budget that the host's groups share is exhausted. A group that uses less does not need to take
-     * the shared budget's lock.
+     * The number of bytes that a group may always use in each category of memory, such as timers. This applies even if
+     * the memory budget that the host's groups share is exhausted. Usage below this amount does not require locking
+     * that budget.
      */
     private static final long GUARANTEED_BYTES = 64 << 10;
 
@@ -66,8 +66,8 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
         private volatile boolean wasUsed;
 
         /**
-         * The usage at which all commands are refused, even those that the application declares to need no additional
-         * memory. The value is 0 until the first such command is admitted while the usage is over the normal limit.
+         * The hard limit on the usage, at which even commands that are declared to need no additional memory are
+         * refused. The value is 0 (unset) until such a command is first admitted beyond the normal limit.
          */
         private volatile long ceilingBytes;
 
@@ -102,10 +102,10 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
         /**
          * Returns whether a command must be refused because of this memory limit.
          *
-         * <p>If the application declares that the command needs no additional memory ({@code needsRoom} is false), the
-         * command is admitted even over the limit. That declaration may be wrong, so a second, hard limit applies to
-         * such commands. The hard limit is the usage when the first such command was admitted, plus half the normal
-         * limit. It is relative to the usage because the usage can be far above a limit that was lowered.
+         * <p>A command that is declared to need no additional memory ({@code needsRoom} is false) is admitted even
+         * beyond the limit. The declaration may be wrong, so a hard limit still applies. The hard limit is set when the
+         * first such command is admitted, to the current usage plus half the normal limit. It is based on the current
+         * usage because that can be far above the normal limit after the limit has been lowered.
          */
         private boolean keepsOut(boolean needsRoom) {
             if (!isFull()) {
@@ -170,8 +170,8 @@ public final class OutboxAndTimerMemoryLimits implements AutoCloseable {
     final Part keys;
 
     /**
-     * The limit on the received messages that a {@code DecidingStateMachine} has stored. It is as large as the limit on
-     * undelivered outgoing events and messages, but is accounted separately.
+     * The memory limit for messages that a {@code DecidingStateMachine} has received but not yet processed. It has the
+     * same value as the limit for undelivered events and messages, but the two usages are counted separately.
      */
     final Part received;
 

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  * A linearizable query about a group's effects (events, messages and timers).
  *
  * @param name the name of the group or topic that the query is about
- * @param id the query's argument: either an event ID, or two numbers that are stored in the ID's index and term fields
- * @param state the leader's effect state, which answers the query; null in a client
+ * @param id the query's argument. Depending on the kind of query, it is an event ID, or its index and term fields just
+ *     carry two numbers
+ * @param state the leader's state of the effects, from which the query is answered; null in a client
  */
 public record OutboxAndTimerQueryTask<T>(
         Question<T> question,
@@ -53,8 +54,8 @@ public record OutboxAndTimerQueryTask<T>(
             BiConsumer<T, ByteWriter> writer,
             Reader<T> reader) {}
 
-    // A group that was restored under a new name still has the original group's message positions until it gets its own
-    // ID. So if the name in the state differs, report that no messages were sent or received.
+    // A group that was restored under a new name initially has the original group's records of sent and received
+    // messages. While the state still has the original name, report that no messages were sent or received.
     private static final Question<MessageDeliveryPositions> POSITIONS = new Question<>(
             1,
             (state, task) -> state.origin().hasBegunAs(task.name)
@@ -98,8 +99,8 @@ public record OutboxAndTimerQueryTask<T>(
     /**
      * Creates a query for the last message that a group has received from a sender.
      *
-     * @param index the minimum log index of the state to read, or 0 for a linearizable read. With an index, the query
-     *     need not wait for a slow state machine to apply later entries.
+     * @param index the log index that must be applied before the query runs, or 0 for a linearizable read. Passing an
+     *     index avoids waiting for a slow state machine to apply later entries
      */
     static OutboxAndTimerQueryTask<DeliveryReceipt> receiptFor(String group, long sender, long index) {
         return new OutboxAndTimerQueryTask<>(RECEIPT, group, new EffectId(index, sender, 0), null);

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutboxAndTimerStatusReporter {
     /**
-     * How long effects may be pending after a failed delivery before a warning is reported. Without a failure,
-     * {@link #PATIENCE} applies.
+     * How long an event or message may be pending before a warning is reported, if its last delivery attempt failed. In
+     * all other cases, {@link #PATIENCE} applies.
      */
     private static final Duration FAILED_PATIENCE = Duration.ofSeconds(2);
 
@@ -128,8 +128,9 @@ public final class OutboxAndTimerStatusReporter {
             return InterGroupMessageSender.HELD;
         }
         String problem = leads() ? dispatcher.problemOf(address) : "";
-        // After a restore, deliveries are suspended (HELD) until an operator releases them. The dispatcher keeps
-        // reporting HELD until its next delivery attempt, so hide that report if the release has already happened.
+        // After a restore, deliveries are suspended until an operator resumes them. The dispatcher still reports the
+        // suspension (HELD) until its next delivery attempt, so hide that report if deliveries have already been
+        // resumed.
         return (problem.equals(EventBatchSender.HELD) || problem.equals(InterGroupMessageSender.HELD))
                         && state.origin().publishingCluster() == clusterId
                 ? ""
@@ -137,8 +138,8 @@ public final class OutboxAndTimerStatusReporter {
     }
 
     /**
-     * Returns warnings about late effects and nearly full limits. Only the leader reports them, since all members have
-     * the same effects.
+     * Returns warnings about overdue events, messages and timers, and about memory limits that are nearly reached. Only
+     * the leader returns any, because all members would report the same.
      */
     public List<String> warnings() {
         if (!state.isUsed() || !leads()) {
@@ -184,8 +185,8 @@ public final class OutboxAndTimerStatusReporter {
                         + (part.isFull() ? "; it refuses commands" : "; there it will refuse commands"));
             }
         }
-        // Warn that the space for idempotency keys is nearly full, unless the oldest key expired a while ago. Expired
-        // keys may be kept until new keys need their space, so they are no cause for concern.
+        // Warn if the memory for idempotency keys is nearly full. Skip the warning if the oldest key expired a while
+        // ago, because the memory of expired keys is freed when new keys need it.
         if (limits.keys.fill() >= WARNING_FILL
                 && since(counts.firstExpiryMillis()).compareTo(PATIENCE) < 0) {
             warnings.add(limits.keys.describe() + "; there it refuses new keys until old ones expire");

@@ -18,18 +18,18 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Sends the pending events and messages of each outbox, one batch at a time, and retries failed batches with backoff.
- * Confined to the leader's worker, except for {@link #problemOf}.
+ * Runs only on the leader. All methods except {@link #problemOf} are confined to one worker thread.
  */
 public final class OutboxDispatcher {
-    /** The maximum size of a batch, which is about 2,000 small effects. */
+    /** The maximum size of a batch. It fits about 2,000 small events or messages. */
     private static final long BATCH_BYTES = 256 << 10;
 
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * The delivery progress of one outbox. It remains valid across leader changes, because a receiver never revokes a
-     * confirmation.
+     * The delivery progress of one outbox. It is kept across leader changes, because a delivery that the receiver has
+     * confirmed stays confirmed.
      */
     private static final class Progress {
         /** The ID of the last event or message whose delivery the receiver has confirmed. */
@@ -76,8 +76,8 @@ public final class OutboxDispatcher {
     }
 
     /**
-     * Returns why the last batch of an outbox failed, or an empty string if it succeeded or was dropped since.
-     * Thread-safe.
+     * Returns why the last delivery from an outbox failed. Returns an empty string if it succeeded, or if its events or
+     * messages are no longer pending. Thread-safe.
      */
     String problemOf(OutboxAddress address) {
         Problem problem = problems.get(address);

@@ -16,10 +16,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the cluster's minimum required version into one group's own log. The behavior of {@code apply} can then depend
- * on that version, because all replicas see the version change at the same log index. Two kinds of entry are proposed:
- * the required application version of a hosted group, and the switches to format levels 8 and 9. Thread-safe, except
- * for {@link #advance}.
+ * Copies the cluster's minimum required version into one group's own log. The state machine's {@code apply} method may
+ * then depend on that version, because it changes at the same log index on all replicas. This class proposes entries
+ * that raise a hosted group's required application version, and entries that switch the group to format level 8 or 9.
+ * Thread-safe, except for {@link #advance}.
  */
 public final class RequiredVersionProposer {
     private final OutboxAndTimerState state;
@@ -31,24 +31,23 @@ public final class RequiredVersionProposer {
     private final DeferredRequestQueue upToDate;
 
     /**
-     * The application version that this host runs, which is the highest one that this class may have to record in the
-     * group's log. The value is 0 for a standalone member, because its log already records the cluster's required
-     * version.
+     * This host's application version, which is an upper bound for the required version that this class logs. The value
+     * is 0 for a standalone member, because its log already records the cluster's required version.
      */
     private final int ownApplication;
 
     /**
-     * Whether the cluster's format level must not be raised automatically, so that only an operator can raise it. True
-     * if a release with a format level below 8 may have run in the cluster.
+     * Whether only an operator may raise the cluster's format level. True if a release below format level 8 may have
+     * run in the cluster.
      */
     private volatile boolean awaitsOperator;
 
     private volatile boolean advancing;
 
     /**
-     * The highest application version that any command so far has needed. A command is sent only after its sender has
-     * checked that the cluster requires the version that the command needs. This version may therefore be logged even
-     * if this host has not yet learned of the requirement.
+     * The highest application version that any command so far has needed. It is safe to log this as the required
+     * version, even before this host learns that the cluster requires it. The command's sender has already checked that
+     * the cluster does.
      */
     private final AtomicInteger neededApplication = new AtomicInteger();
 
@@ -140,8 +139,8 @@ public final class RequiredVersionProposer {
             if (application <= logged.get().application()) {
                 next.run();
             } else {
-                // The log entry with the required version was proposed before this command arrived, and has a lower
-                // version than the command needs. Fail the command, so that its sender retries.
+                // The version entry that was just applied was proposed before this command arrived, and its version is
+                // too low for the command. Fail the command, so that its sender retries.
                 reply.failed(ReplyCallbackFactory.failure(
                         Failure.Kind.NO_LEADER, "the leader has not logged the required version yet"));
             }
@@ -149,8 +148,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * If the cluster is new, tries to raise its required format level to the level that all its initial members ran
-     * from the start. Then runs {@code next}, whether or not the level was raised.
+     * If the cluster is new, tries to raise its required format level to the highest level that all its initial members
+     * have always supported. Then runs {@code next}, whether or not the level was raised.
      */
     void raiseIfNew(Runnable next) {
         if (awaitsOperator || gate.required().covers(CompatibilityVersion.RECORDED_EFFECTS)) {
@@ -173,7 +172,7 @@ public final class RequiredVersionProposer {
 
     /**
      * Raises the cluster's required version, and then runs {@code next}. A refused attempt is retried until the
-     * deadline, because an initial member that has already responded may not have finished its first start yet.
+     * deadline, because the cause may be an initial member that is still starting.
      */
     private void raise(CompatibilityVersion version, long deadlineNanos, Runnable next) {
         long pauseNanos = proposals.timing().tickNanos();
@@ -197,8 +196,8 @@ public final class RequiredVersionProposer {
     }
 
     /**
-     * Makes one background attempt to record the cluster's required version in the group's log, even though no request
-     * is waiting for that. Called on the leader's {@code OutboxAndTimerThread}.
+     * Makes one attempt to record the cluster's required version in the group's log, without waiting for a request to
+     * need it. Called on the leader's {@code OutboxAndTimerThread}.
      */
     void advance(Runnable again) {
         if (hasWork()) {

@@ -8,7 +8,7 @@ public record OutboxAddress(Kind kind, String name) implements Comparable<Outbox
     public enum Kind {
         /** The events of a topic. */
         TOPIC,
-        /** The messages to a group. */
+        /** An outbox for the messages to one recipient group. */
         GROUP,
         /**
          * The messages to a recipient that has not been looked up yet. They stay in this outbox until the log records

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the log entries that manage events, messages, timers and idempotency keys. The outcome depends only on the
- * log, and not on this member's settings or clock.
+ * Applies the log entries that concern events, messages, timers and idempotency keys. The result is deterministic: it
+ * depends only on the log, and not on this member's settings or clock.
  */
 public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
         implements OutboxAndTimerStateHandler<C, R> {
@@ -183,8 +183,8 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
 
     private void compare(OutboxAndTimerLogEntry.Digest entry, long index) {
         if (state.digests.isNext(entry)) {
-            // Compare this member's effects with the logged digest before marking them as recorded. A leader carries
-            // out effects as soon as they are marked, so a mismatch must be detected first.
+            // Compare the logged digest with this member's own events, messages and timers before calling recordTo.
+            // That call allows a leader to deliver them, so a mismatch must be detected first.
             detector.onDigest(entry, index, state.digests.agreesWith(entry));
             synchronized (state) {
                 state.digests.recordTo(entry.last());
@@ -234,9 +234,8 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     }
 
     /**
-     * Handles a recipient that does not exist, by bouncing its pending messages back to this group, which sent them.
-     * Each bounced message is stored as a timer, so that it is later applied as a separate command. A pending message
-     * that is itself a bounce is dropped.
+     * Bounces this group's pending messages to a recipient that does not exist. Each message is stored as a timer,
+     * which later returns it to the state machine as a separate command. A message that is itself a bounce is dropped.
      */
     private void abandon(EntryInfo entry, OutboxAndTimerLogEntry.Abandon abandon) throws MalformedException {
         String reason = state.outboxes.recipients().containsKey(abandon.recipient())
@@ -364,9 +363,9 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
     }
 
     /**
-     * Queues a refused message for return to its sender. Messages are routed to shards by their key hash. The returned
-     * message gets the sender's shard number as its key hash, so it reaches the sending shard, in order with the other
-     * messages to that shard.
+     * Queues a refused message for return to its sender. A message's key hash selects the shard that receives it, so
+     * the sender's shard number is used as the hash. The returned message then stays in order with the other messages
+     * to that shard.
      */
     private void queueReturn(EntryInfo entry, String sender, MessagePayload refused, String reason) {
         long shard = GroupNames.numberOf(sender);
@@ -419,8 +418,8 @@ public final class OutboxAndTimerEntryApplier<C, R extends @Nullable Object>
      *   <li>The application has always used effects (events, messages and timers), but the log entry that enables them
      *       has not been applied yet. A snapshot would then wrongly suggest that the application once ran without
      *       effects.
-     *   <li>The effects that this member produced differ from those recorded in the log.
-     *   <li>This member has restarted, and is still comparing its effects with the log.
+     *   <li>The effects that this member produced do not match the digests in the log.
+     *   <li>This member has restarted, and has not finished checking its effects against those digests.
      * </ul>
      */
     @Override

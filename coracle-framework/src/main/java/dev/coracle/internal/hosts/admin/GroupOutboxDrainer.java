@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Lets groups deliver their pending effects (outgoing events, messages and timers) before the groups are deleted. In
- * the first phase, the groups refuse commands, but due timers still fire and shards still receive each other's
- * messages. In the second phase, the groups refuse all input. The deletion drops any effects that remain. An instance
+ * Lets groups that are about to be deleted finish their pending events, messages and timers. In the first phase, the
+ * groups refuse client commands, but due timers still fire and shards still receive each other's messages. In the
+ * second phase, the groups refuse all input. Whatever is still pending after that is lost in the deletion. An instance
  * is used once, on the root group's worker.
  */
 final class GroupOutboxDrainer {
@@ -47,8 +47,8 @@ final class GroupOutboxDrainer {
     private final Map<String, String> problems = new TreeMap<>();
 
     /**
-     * The groups that keep accepting input during the deletion, because their leaders run format level 7, which has no
-     * request for refusing input. This class can only watch their pending events, messages and timers.
+     * The groups that cannot be told to refuse input before their deletion, because their leaders run format level 7.
+     * For these groups, this class only polls the pending events, messages and timers.
      */
     private final Set<String> notClosed = new HashSet<>();
 
@@ -59,9 +59,9 @@ final class GroupOutboxDrainer {
     private boolean flows;
 
     /**
-     * The topics and message recipients that are known to work, because they have accepted a batch from one of the
-     * groups being deleted. One set serves all those groups, because a group may make no progress merely because the
-     * receiver is busy with another group's batch.
+     * The topics and message recipients that are known to work, because they have accepted a batch from any of the
+     * groups being deleted. The set is not kept per group, because one group's batch may be waiting while a working
+     * receiver handles another group's.
      */
     private final Set<Target> working = new HashSet<>();
 
@@ -78,9 +78,9 @@ final class GroupOutboxDrainer {
 
     /**
      * Waits for the groups to deliver their pending events and messages, and then runs {@code next}, which deletes the
-     * groups. The wait uses at most half of the time until the deadline. If delivery is still in progress after that,
-     * {@code reply} fails and {@code next} does not run. The caller can then repeat the deletion without losing
-     * anything.
+     * groups. The wait takes at most half of the time until the deadline. If deliveries are still making progress by
+     * then, fails {@code reply} instead of running {@code next}, so that the caller can retry the deletion without
+     * losing anything.
      */
     void run(Reply<?> reply, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
@@ -142,8 +142,8 @@ final class GroupOutboxDrainer {
     private void poll(OutboxAdminTask.Action step, long endNanos, long pauseNanos, Runnable next) {
         long nowNanos = editor.timing().nanoTime();
         int watched = notClosed.size();
-        // A request sent just before endNanos still needs time for its response, so wait for at least an eighth of the
-        // time until the overall deadline.
+        // Even if endNanos is close, give the requests time for a response: at least an eighth of the time that is left
+        // for the whole deletion.
         long answerNanos = nowNanos + Math.max(endNanos - nowNanos, (deadlineNanos - nowNanos) / 8);
         leaders.sendAll(groups.stream().map(group -> request(group, step)).toList(), answerNanos, () -> {
             if ((isWaiting(step) || notClosed.size() > watched)

@@ -25,9 +25,9 @@ final class NewGroupPreconditions {
     }
 
     /**
-     * Checks that a new group's type and number of shards agree with any group of the same name that the catalogue
-     * records or that a host declares. The check of the declarations is needed because a host stops if an existing
-     * group contradicts the host's own declaration.
+     * Checks that a new group does not conflict with a group of the same name in the catalogue or in any host's
+     * declarations. The type and the number of shards must be equal. Declarations matter because a host stops if an
+     * existing group contradicts one of its declarations.
      */
     static void requireAgreement(GroupDeclaration wanted, GroupCatalogueState state, HostZonesAndCapacities answers) {
         String conflict = state.conflict(wanted);

@@ -11,13 +11,13 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Decides when a host becomes ready after its start. Each of its replicas must have caught up and become a voter, in a
- * group that no longer depends on former hosts. Before that, stopping the next host could leave groups without a
- * majority.
+ * Decides when a host becomes ready after its start. Each of its replicas must have caught up and become a voter, and
+ * the replica's group must have no voters on removed hosts. If a rolling restart stopped the next host any earlier,
+ * groups could lose their majority.
  *
- * <p>If a replica fails, hangs or finds no leader while its group works on other hosts, this host stays unready, so
- * that a bad release halts its own rollout. A group that is broken on all hosts is ignored, so that it does not take
- * every host out of service. Thread-safe.
+ * <p>If a replica fails, hangs or finds no leader while its group works on other hosts, this host stays unready. That
+ * halts the rollout of a bad release. A group that is broken on all hosts is ignored, so that it does not take every
+ * host out of service. Thread-safe.
  */
 final class HostStartupReadiness {
     /**
@@ -76,8 +76,8 @@ final class HostStartupReadiness {
      *
      * @param awaited the replicas that the host should run
      * @param hosts the IDs of the voting hosts
-     * @param missing a message if the host must also wait until the replicas of lost hosts have been replaced, and
-     *     otherwise the empty string
+     * @param missing the reason to report while the replicas of lost hosts still have to be replaced, or the empty
+     *     string if the host need not wait for that
      */
     synchronized String update(List<ReplicaStatusSample> awaited, List<Long> hosts, String missing, long nowNanos) {
         List<ReplicaStatusSample> late = new ArrayList<>();
@@ -118,8 +118,8 @@ final class HostStartupReadiness {
      */
     private boolean isExempt(ReplicaStatusSample sample, long nowNanos) {
         String name = sample.status().name();
-        // If the replica has caught up, the only remaining condition is that its group removes a former host from its
-        // voters. The group does that only once all current hosts are voters, so another host may be causing the delay.
+        // A replica that has caught up is only waiting for its group to drop a voter on a removed host. The group does
+        // that once all current hosts are voters, so another host may be causing the delay.
         boolean waitsForOthers = sample.isCaughtUp(host);
         long progress = waitsForOthers ? 0 : sample.progress();
         List<Optional<GroupStatus>> others = otherReplicas.apply(name);
@@ -135,13 +135,13 @@ final class HostStartupReadiness {
     }
 
     /**
-     * Returns whether the group works on another host, which suggests that the local replica's problem is caused by
-     * this host.
+     * Returns whether the group works on another host, which suggests that this host is the cause of the local
+     * replica's problem.
      *
-     * <p>A running replica without a leader counts as working only if the local replica is not running and no other
-     * replica has stopped. The group may then lack only this host's vote. If another replica has stopped, the cause may
-     * instead be a command that throws on every host. Such a command leaves the last replica running, because that
-     * replica never learns that the command is committed.
+     * <p>A remote replica that is running but has no leader may lack only this host's vote. It counts as working if the
+     * local replica is not running and no remote replica has stopped. If one has stopped, the cause may instead be a
+     * command that throws on every host. The last replica survives such a command, because it never learns that the
+     * command is committed.
      */
     private static boolean runsElsewhere(List<Optional<GroupStatus>> others, ReplicaStatusSample own) {
         boolean lacksOnlyThisHost = own.status().state() != GroupStatus.State.RUNNING

@@ -29,7 +29,10 @@ record ReplicaAddressBook(GroupAddressBook hosts, GroupMetadata row) implements 
         return addresses;
     }
 
-    /** Does nothing, because the root group has already connected the hosts. */
+    /**
+     * Does nothing, because a hosted group uses the connections that the root group has already opened between the
+     * hosts.
+     */
     @Override
     public void connectRecorded() {}
 

@@ -56,7 +56,7 @@ public final class ReplicaSet {
      */
     private final NavigableMap<String, ReplicaLifecycleManager> slots = new ConcurrentSkipListMap<>();
 
-    /** The subset of {@code slots} that omits the groups that run only on other hosts. */
+    /** The replica managers by group name, like {@code slots}, but without the groups that run only on other hosts. */
     private final NavigableMap<String, ReplicaLifecycleManager> own = new ConcurrentSkipListMap<>();
 
     /** The replica managers of deleted groups whose files have not been deleted yet, by group ID. */
@@ -235,10 +235,9 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns whether any group in the cluster may have effects (outgoing events, messages or timers). The local
-     * replicas may lag behind, so the result is also true if one of this host's group types can produce effects. A
-     * group whose type this host does not know is assumed to have effects, provided that the cluster's format level
-     * supports effects.
+     * Returns whether any group in the cluster may have effects (outgoing events, messages or timers). That is assumed
+     * if a local replica has enabled effects, or if one of this host's group types can produce them. It is also assumed
+     * if a group has an unknown type and the cluster's format level supports effects.
      */
     public boolean hasEffects() {
         return types.hasEffects()
@@ -250,9 +249,9 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns whether groups may be created or deleted while the cluster runs. The result is true if this host has
-     * registered a type for creating groups. It is also true if a group has ever been created, deleted, restored or
-     * moved at run time.
+     * Returns whether the set of groups may change while the cluster runs. True if this host has registered a group
+     * type for creating groups at run time, or if a group has ever been created, deleted, restored or moved at run
+     * time.
      */
     public boolean areChanging() {
         return factory.requires(CompatibilityVersion.PLACEMENT)
@@ -265,8 +264,8 @@ public final class ReplicaSet {
     }
 
     /**
-     * Returns the object through which a backup of all groups reads this host's replica of one group. Returns null if
-     * that replica is not running, or if it is a follower that is being moved between hosts.
+     * Returns this host's replica of a group as a source for a consistent backup of all groups. Returns null if the
+     * replica is not running, or if it is a follower that is being moved between hosts.
      */
     public @Nullable ConsistentBackupSource cutSource(String name, long id) {
         ReplicaLifecycleManager slot = id == 0 ? slot(name) : slot(name, id);
@@ -324,7 +323,10 @@ public final class ReplicaSet {
         return CompletableFuture.allOf(own.values().stream().map(step).toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Returns why the application's types keep the host from being ready, or the empty string if they do not. */
+    /**
+     * Returns the schema problem in the application's types that keeps this host from being ready, or the empty string
+     * if there is none.
+     */
     String schemaProblem() {
         return files.shapes.unreadyReason();
     }

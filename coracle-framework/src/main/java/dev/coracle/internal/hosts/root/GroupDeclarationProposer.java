@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
  */
 final class GroupDeclarationProposer {
     /**
-     * The maximum backoff between checks of which group types the other hosts have, in election timeouts. A long
-     * backoff does not delay the creation of a group. Each host proposes its declarations when it starts, so the host
-     * that completes a majority with the group's type triggers the creation itself.
+     * The maximum backoff, in election timeouts, between checks of which group types the other hosts have. A long
+     * backoff does not delay the creation of a group. The host whose start gives a group type its majority proposes the
+     * declaration itself.
      */
     private static final int MAX_PAUSE = 8;
 
@@ -36,8 +36,8 @@ final class GroupDeclarationProposer {
     private final CompletableFuture<String> outcome = new CompletableFuture<>();
 
     /**
-     * Completes when none of the declared but missing groups can be created for now. Each of them needs either more
-     * hosts in the cluster, or more hosts that know its group type.
+     * Completes when every declared group that does not exist yet is blocked. A group is blocked if it needs more hosts
+     * in the cluster, or more hosts that know its group type.
      */
     private final CompletableFuture<VoidResult> blocked = new CompletableFuture<>();
 
@@ -46,13 +46,16 @@ final class GroupDeclarationProposer {
     /** Whether the other hosts are being queried, or a proposal is in flight. */
     private boolean busy;
 
-    /** The number of the current round. A scheduled retry is dropped if another round has started since. */
+    /**
+     * Counts the attempts to propose the declarations. A scheduled retry is dropped if another attempt has started in
+     * the meantime.
+     */
     private long round;
 
     private int pause = 1;
     private volatile String reason = "the root group has not answered yet";
 
-    /** The types that too few hosts have, each with the hosts that are known to lack it. */
+    /** Maps each group type that too few hosts support to the IDs of the hosts that are known to lack it. */
     private volatile Map<String, List<Long>> lacking = Map.of();
 
     GroupDeclarationProposer(

@@ -55,8 +55,8 @@ public final class HostPlacementInfoCollector {
     private final Map<Long, Long> silentNanos = new HashMap<>();
 
     /**
-     * The IDs of the unresponsive hosts to which a request is in flight, only to find out whether they are back.
-     * Nothing waits for these requests.
+     * The IDs of the unresponsive hosts that have a probe in flight. A probe only detects that a host is back, and
+     * nothing waits for it.
      */
     private final Set<Long> probed = new HashSet<>();
 
@@ -95,8 +95,7 @@ public final class HostPlacementInfoCollector {
      * request.
      */
     public HostPlacementInfo answer(ByteReader request) throws MalformedException {
-        // Skip the "exact" flag. Release 9e2ff4b3 sets it to request a garbage collection, which this release does not
-        // perform.
+        // Read and ignore the "exact" flag, with which the older release 9e2ff4b3 requests a garbage collection.
         var unused = request.hasMore() && request.bool("exact");
         zones.putAll(HostPlacementInfo.readZones(request));
         zones.keySet().retainAll(membership.get().table().members().keySet());

@@ -152,8 +152,8 @@ final class ReplicaMoveMonitor {
                     !state.paused() || answers.missesCopy(row, state.hosts()) || (arrival != null && arrival.givenUp());
             if (move.failure == null && failure != null && mayUndo) {
                 move.failure = failure;
-                // If the target host is reachable, bar moves of this group to it for a while. An unreachable host needs
-                // no bar: the planner skips it anyway, and should be able to use it as soon as it is back.
+                // If the target host is reachable, forbid moving this group to it for a while. That is unnecessary for
+                // an unreachable host: the planner skips it anyway, and may use it as soon as it is back.
                 if (answers.answers(row.target())) {
                     remember(row, failure, BARRED_TIMEOUTS * (1L + failuresOf(row)));
                 }
@@ -177,8 +177,8 @@ final class ReplicaMoveMonitor {
             return trouble;
         }
         long leader = answers.leaderOf(row);
-        // Do not count this time as a stall. In particular, a snapshot transfer that has not begun may just be waiting
-        // for another transfer from the same leader or to the same target.
+        // Restart the stall timer if the move has no progress report, the group has no leader, or the snapshot transfer
+        // may be queued behind another one from the same leader or to the same target.
         if (arrival == null
                 || leader == 0
                 || (arrival.bytes() == 0

@@ -19,8 +19,8 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * Handles operators' requests to start, cancel or pause replica moves. A request that changes nothing writes no log
- * entry. It therefore does not raise the format level, the minimum data format version that the hosts must support.
+ * Handles operators' requests to start, cancel or pause replica moves. Logging such a request can raise the format
+ * level (the data format version that all hosts must support), so a request that changes nothing is not logged.
  * Thread-safe.
  */
 public final class ReplicaMoveRequestHandler {
@@ -77,8 +77,8 @@ public final class ReplicaMoveRequestHandler {
     }
 
     /**
-     * Checks that the replicas of the drained hosts can move to the remaining voters, and otherwise refuses to demote
-     * those hosts.
+     * Checks that the replicas on the hosts {@code drained} can move to the remaining voters. If they cannot, fails
+     * {@code caller}, which prevents the demotion of those hosts.
      */
     void checkDrain(List<Long> drained, List<Long> voters, long deadlineNanos, Reply<VoidResult> caller) {
         Reply<VoidResult> reply = editor.bounded(deadlineNanos, caller);

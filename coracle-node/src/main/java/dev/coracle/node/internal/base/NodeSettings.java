@@ -70,9 +70,9 @@ public final class NodeSettings implements Cloneable {
     public @Nullable Budgets budgets;
 
     /**
-     * The offset of this node's ticks, as a fraction of the tick interval. For example, with 0.25 each tick occurs a
-     * quarter of an interval after the clock has passed a multiple of the interval. If null, ticks are timed from the
-     * node's start.
+     * The phase of this node's ticks, as a fraction of the tick interval. For example, with a phase of 0.25 and an
+     * interval of 100 ms, ticks occur at clock times 25 ms, 125 ms and so on. If null, ticks are timed from the node's
+     * start.
      */
     public @Nullable Double tickPhase;
 

@@ -36,8 +36,9 @@ public final class PeerMonitor {
         long awaitedTicks;
 
         /**
-         * Whether the peer took too long to store the entries up to the previous {@code awaitedIndex}. A late peer
-         * counts as failed in {@code toleratedFailures} until it reaches a later {@code awaitedIndex} in time.
+         * Whether the peer is lagging, because it took too long to store the entries up to the previous
+         * {@code awaitedIndex}. It counts as failed in {@code toleratedFailures} until it reaches a later
+         * {@code awaitedIndex} in time.
          */
         boolean late;
 
@@ -137,7 +138,7 @@ public final class PeerMonitor {
         }
     }
 
-    /** Returns the ascending ids of the members that have not answered for two election timeouts. */
+    /** Returns the IDs of the members that have not responded for two election timeouts, in ascending order. */
     public List<Long> silentPeers() {
         return peers.entrySet().stream()
                 .filter(peer -> isSilent(peer.getValue()))

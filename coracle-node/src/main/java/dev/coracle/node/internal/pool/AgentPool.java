@@ -63,8 +63,8 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
 
     /**
      * Sets a condition under which waking an agent only queues the agent, without waking a pool thread. A caller can
-     * then wake many agents, and afterward wake a thread once with {@link #dispatchReady}. This avoids that a pool
-     * thread wakes up, preempts the caller and goes back to sleep once per agent.
+     * then queue many agents and call {@link #dispatchReady} once. Without this batching, a pool thread could wake up
+     * and preempt the caller once per agent.
      *
      * @param condition must return true only on a thread that will soon call {@link #dispatchReady}
      */
@@ -91,9 +91,9 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
     }
 
     /**
-     * Adds an agent, and makes it ready for its first turn.
+     * Adds an agent, and queues it for its first run.
      *
-     * @param maxSleepNanos the longest time between two turns, or {@link #FOREVER_NANOS}
+     * @param maxSleepNanos the longest time between two runs of the agent, or {@link #FOREVER_NANOS}
      * @param onError called if the agent throws; the agent is then removed
      */
     public final Handle add(Agent agent, long maxSleepNanos, Consumer<Throwable> onError) {
@@ -238,7 +238,7 @@ public abstract sealed class AgentPool permits Rounds, GrowingPool {
         /** Whether the next call of {@code doWork} is the last. */
         private volatile boolean finishing;
 
-        /** Whether no further call of {@code doWork} may begin. */
+        /** Whether {@code withdraw} was called, after which no new call of {@code doWork} may begin. */
         private volatile boolean withdrawn;
 
         /**

@@ -32,8 +32,8 @@ public final class GrowingPool extends AgentPool {
     static final long LOOK_NANOS = 5_000_000;
 
     /**
-     * How long a worker thread runs queued agents back to back before it flushes their deferred replies and wakes
-     * another thread to help.
+     * How long a worker thread may run queued agents back to back. After this time, it sends the responses that those
+     * agents have buffered, and wakes another thread to help.
      */
     private static final long BATCH_NANOS = 250_000;
 
@@ -57,9 +57,9 @@ public final class GrowingPool extends AgentPool {
     private static final int RECENT_LOOKS = 0xff;
 
     /**
-     * Limits the growth of the pool while its threads are busy with long computations. If more than this many threads
-     * are computing, the pool starts no extra thread on their account. The limit is low because slow computations may
-     * just mean that the CPU is overloaded, which more threads would not fix.
+     * If more than this many threads are busy with long computations, the pool stops adding threads to make up for
+     * them. The limit is low because slow computations may just mean that the CPU is overloaded, which more threads
+     * would not fix.
      */
     private static final int MAX_COMPUTING = 8;
 
@@ -110,8 +110,8 @@ public final class GrowingPool extends AgentPool {
     private boolean closed;
 
     private final Burst.Flush wakeWorkers = new Burst.Flush() {
-        // flush() is called only if the thread that queued the agents blocks before its Burst ends. That thread may be
-        // waiting for one of those agents, so wake a worker thread for each of them.
+        // Called only if the thread that queued the agents blocks before the end of its Burst, which defers wake-ups.
+        // That thread may be waiting for one of those agents, so wake a worker thread for each of them.
         @Override
         public void flush() {
             synchronized (lock) {
@@ -225,9 +225,9 @@ public final class GrowingPool extends AgentPool {
         if (workers.size() < baseThreads) {
             return waiting.readyNanos;
         }
-        // Decide when to check for blocked threads next. With exactly baseThreads threads, wait until the agent has
-        // been queued for LOOK_NANOS. With more threads, check every LOOK_NANOS, however recently the agent was queued.
-        // Otherwise the pool would stop growing before it has enough threads.
+        // Choose the time of the next check for blocked threads. With exactly baseThreads threads, check once the agent
+        // has been queued for LOOK_NANOS. With more threads, check every LOOK_NANOS, even if the agent was just queued.
+        // Waiting for each agent would stop the pool's growth before it has enough threads.
         boolean fresh = workers.size() == baseThreads && waiting.readyNanos - lookedNanos > 0;
         return LOOK_NANOS + (fresh ? waiting.readyNanos : lookedNanos);
     }
@@ -295,8 +295,7 @@ public final class GrowingPool extends AgentPool {
             Worker worker = workers.get(i);
             if (worker.taken != null && worker.looks < HUNG_LOOKS) {
                 worker.looks++;
-                // If this thread is already known to be blocked in a long run of its agent, mark it as examined, so
-                // that its state is not sampled again.
+                // Skip sampling the thread's state again if it is already known to be blocked in a long-running agent.
                 worker.examined = worker.looks > LONG_LOOKS && worker.isWaiting();
             }
         }
@@ -419,12 +418,12 @@ public final class GrowingPool extends AgentPool {
         private final Thread thread;
         private final Runnable runBatch = this::runBatch;
 
-        // isIdle: this worker is in the list of idle workers. isArriving: this worker has been woken or started, but
-        // has not checked the ready queue yet.
+        // isIdle is true while this worker is in the list of idle workers. isArriving is true from when the worker is
+        // woken or started until it checks the ready queue.
         private boolean isIdle;
         private boolean isArriving = true;
 
-        // taken: the agent that this worker is running, or null. takenNanos: when this worker last checked the ready
+        // The agent that this worker is running, or null, and the time at which the worker last checked the ready
         // queue.
         private @Nullable Handle taken;
         private long takenNanos;
@@ -501,8 +500,8 @@ public final class GrowingPool extends AgentPool {
                 if (taken != null) {
                     release(taken, now);
                 } else if (now - takenNanos >= keepAliveNanos) {
-                    // This thread has been idle for a long time, so forget how often it used to block. That allows it
-                    // to exit if the pool has too many threads.
+                    // Clear the blocking history of a thread that has long been idle. A thread that blocks often is
+                    // never allowed to exit, even if the pool has too many.
                     history = 0;
                 }
                 if ((closed && first == null) || (!oftenWaits() && hasSurplus(now))) {

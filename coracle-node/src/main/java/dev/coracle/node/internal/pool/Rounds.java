@@ -18,7 +18,7 @@ public final class Rounds extends AgentPool implements Agent {
      */
     private static final int CALLS_PER_TURN = 2;
 
-    /** A round that runs more workers than this counts as large, which indicates that the process is busy. */
+    /** The process is considered busy if one round runs more than this number of agents. */
     private static final int BUSY_AGENTS = 4;
 
     private static final long BUSY_NANOS = 10_000_000;
@@ -44,8 +44,8 @@ public final class Rounds extends AgentPool implements Agent {
     private static final int OVERLOAD_DIVISOR = 12;
 
     /**
-     * The process counts as overloaded when {@link #loadUntilNanos} is this far ahead of the current time. The value is
-     * high enough that the periodic ticks of idle Raft groups alone do not count as overload.
+     * The threshold for overload: how far the load measure {@link #loadUntilNanos} must be ahead of the current time.
+     * It is high enough that the periodic ticks of idle Raft groups do not reach it.
      */
     private static final long OVERLOAD_NANOS = 50_000_000;
 
@@ -57,9 +57,9 @@ public final class Rounds extends AgentPool implements Agent {
     private volatile Runnable wakeUp = () -> {};
 
     /**
-     * The time until which only the dedicated thread may run rounds. Normally a thread that queues work may run a round
-     * itself. When the process is busy, that would keep such threads from their own work and cause many small flushes,
-     * so this time is set and they only wake the dedicated thread.
+     * The time until which only this scheduler's dedicated thread may run rounds. Normally a thread that queues work
+     * may run a round itself. That is suspended while the process is busy, because it would keep such threads from
+     * their own work and cause many small flushes.
      */
     private volatile long busyUntilNanos;
 
@@ -73,25 +73,24 @@ public final class Rounds extends AgentPool implements Agent {
     private long resumeNanos;
 
     /**
-     * A measure of the recent load, in the form of a point in time, as in a leaky bucket. Each round with many agents
-     * moves this time forward by {@link #OVERLOAD_DIVISOR} times the round's duration. The further this time lies in
-     * the future, the higher the load. This field and {@code overloaded} are accessed only by the thread that is
-     * running a round.
+     * The recent load, expressed as the time at which a leaky bucket would be empty. Each round with many agents adds
+     * {@link #OVERLOAD_DIVISOR} times its duration, so a time further in the future means a higher load. This field and
+     * {@code overloaded} are accessed only by the thread that is running a round.
      */
     private long loadUntilNanos;
 
     private boolean overloaded;
 
     /**
-     * The thread that is running the agents of the current round, or null. Not volatile, because a thread only compares
-     * the value with itself.
+     * The thread that is running the agents of the current round, or null. It need not be volatile, because threads
+     * only check whether it is the current thread.
      */
     private @Nullable Thread givesTurns;
 
     /**
-     * The action that starts a round after work has been queued. If only the dedicated thread may run rounds, the
-     * action wakes that thread. If other threads may run them too, the action runs the round on the calling thread. A
-     * calling thread that is inside a {@link Burst} runs the round when the burst ends.
+     * The action that starts a round after work has been queued. It runs the round on the calling thread if that is
+     * allowed, and otherwise wakes this scheduler's dedicated thread. If the calling thread is deferring its flushes in
+     * a {@link Burst}, it runs the round when the burst ends.
      */
     private volatile Runnable help = () -> wakeUp.run();
 

@@ -27,8 +27,8 @@ final class PendingReads {
      * A ReadIndex request and the reads that wait for its response.
      *
      * @param askedNanos a time just before the request was made
-     * @param leaderTerm this node's term when it made the request as the leader. The value is 0 if the node was not the
-     *     leader, or if the response must not start or renew the leader's lease
+     * @param leaderTerm the term for which the response may start or renew this node's leader lease. It is 0 if the
+     *     response must not do so, for example because this node was not the leader
      */
     record Batch(Bytes context, long askedTick, long askedNanos, long leaderTerm, List<Request.Read> reads) {}
 
@@ -59,7 +59,10 @@ final class PendingReads {
         return context;
     }
 
-    /** Tells whether a follower's ReadIndex request allows the leader to answer from its lease. */
+    /**
+     * Returns whether a follower's ReadIndex request permits a lease-based response, for which the leader need not
+     * contact a quorum.
+     */
     static boolean isLeased(Message.ReadIndex request) {
         return request.entries().size() == 1 && request.entries().get(0).payloadSize() == CONTEXT_BYTES + 1;
     }
@@ -88,8 +91,9 @@ final class PendingReads {
     }
 
     /**
-     * Returns whether a ReadIndex request that will renew the leader's lease is already in flight. That is the case if
-     * this node made its newest unanswered request at or after {@code nanos}, as the leader of term {@code leaderTerm}.
+     * Returns whether a ReadIndex request that will renew the leader's lease is already in flight. The newest
+     * unanswered request qualifies if this node made it at or after the time {@code nanos}, while leading in term
+     * {@code leaderTerm}.
      */
     boolean hasLeaderRoundSince(long leaderTerm, long nanos) {
         Batch last = asked.peekLast();

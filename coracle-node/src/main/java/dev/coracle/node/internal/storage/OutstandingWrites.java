@@ -123,11 +123,11 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Checks whether the disk seems to hang, because writes are outstanding and none has finished for two election
-     * timeouts. The time is counted in ticks, so that a pause of the process is not mistaken for a hung disk.
+     * Returns whether the disk seems to hang: writes are outstanding, and none has finished for two election timeouts.
+     * The time is counted in ticks, so that a pause of the process is not mistaken for a hung disk.
      *
-     * <p>The timeout is longer while the log store is making progress in freeing disk space. Equally loaded hosts tend
-     * to run out of space together, and their leaders would otherwise all step down at the same time.
+     * <p>The timeout is longer while the log store is making progress in freeing disk space. A leader with a hung disk
+     * steps down, and equally loaded hosts tend to run out of space together, so all leaders could step down at once.
      */
     public boolean diskHangs() {
         boolean makesRoom = roomProgress != 0 && ticks.now() - roomProgressTick <= hangTicks;
@@ -135,8 +135,8 @@ public final class OutstandingWrites {
     }
 
     /**
-     * Records the log's progress in freeing space, as given by {@code LogStore.progressTowardsRoom}. Called at each
-     * tick.
+     * Records the current value of {@code LogStore.progressTowardsRoom()}, a counter that increases while the log frees
+     * disk space. Called at each tick.
      */
     public void onRoomProgress(long progress) {
         if (progress != roomProgress) {
@@ -152,9 +152,8 @@ public final class OutstandingWrites {
     /**
      * Postpones a disk write if it changes only the commit index.
      *
-     * <p>A write may have response messages attached, which must not be sent until all earlier writes are durable. The
-     * responses of a postponed write are sent immediately, so such a write is postponed only if all earlier writes are
-     * already durable.
+     * <p>Postponing a write releases its attached response messages immediately. Those must not be sent before all
+     * earlier writes are durable, so a write that has responses is postponed only if that is already the case.
      *
      * @return true if the write was postponed, in which case the caller treats it as finished
      */

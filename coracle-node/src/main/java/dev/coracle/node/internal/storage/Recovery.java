@@ -20,7 +20,10 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 public final class Recovery {
     private Recovery() {}
 
-    /** Recovers the log. If its entries cannot be read, the node is marked as failed before it does any work. */
+    /**
+     * Recovers the node's state from its log. If the entries cannot be read, marks the node as failed, so that it never
+     * starts working.
+     */
     public static StoredLog recover(
             NodeSettings settings,
             LogStore log,
@@ -43,8 +46,8 @@ public final class Recovery {
             hardState = new HardState(1, settings.firstLeader, 0);
         }
         if (hardState.isEmpty() && found.snapshot().index() == 0) {
-            // There is no hard state, so the node's very first write never completed. Nothing was synced or
-            // acknowledged, and any entries can be discarded.
+            // The log has no hard state, so the node's very first write never completed. Discard any entries, because
+            // none of them was synced or acknowledged.
             found = new LogStore.Recovered(
                     hardState, found.snapshot(), List.of(found.terms().get(0)), 0);
         }
@@ -73,11 +76,11 @@ public final class Recovery {
 
     /**
      * Returns the stored commit index, or the index of the log's second-to-last configuration change if that is higher.
-     * That change must be committed, because a leader appends a change only after the previous one is committed.
+     * That change is known to be committed, because a leader appends a change only after the previous one is committed.
      *
-     * <p>Otherwise a node that crashed before storing its commit index could hold an election under a configuration
-     * that is two changes old. That is unsafe, because a majority of that configuration need not overlap with a
-     * majority of the current one.
+     * <p>With the stored index alone, a node that crashed before updating it could hold an election under a
+     * configuration that is two changes old. That is unsafe, because a majority of that configuration need not overlap
+     * with a majority of the current one.
      */
     private static long provenCommit(NodeSettings settings, LogStore log, long stored, long lastIndex)
             throws StorageException {

@@ -22,8 +22,8 @@ public final class UnwrittenEntries {
     private final OutstandingWrites writes;
     private final ArrayDeque<Charge> charges = new ArrayDeque<>();
 
-    // The sizes of the proposed and the received entries that the Raft core has been given, but whose release has not
-    // yet been tied to a disk write in "charges".
+    // The total sizes of the proposed and received entries that the Raft core holds, and whose release from the memory
+    // budgets is not yet scheduled in "charges".
     private long proposed;
     private long received;
 
@@ -43,16 +43,16 @@ public final class UnwrittenEntries {
     }
 
     /**
-     * Arranges for the memory of newly proposed and received entries to be returned to the budgets once all disk writes
-     * that are now outstanding have finished. Call this after the Raft core's output has been handled.
+     * Schedules the release of newly proposed and received entries from the memory budgets. They are released when all
+     * disk writes that are now outstanding have finished. Call this after handling the Raft core's output.
      *
      * @param receivedBytes the size of the newly received entries. The queue of incoming messages has already charged
      *     this size to the budget, and this class now becomes responsible for releasing it
      */
     public void endTurn(long receivedBytes) {
         received += receivedBytes;
-        // Do not schedule the release while the queue of disk writes is full. The Raft core may then hold entries that
-        // it could not submit yet, so finishing the outstanding writes would not free them.
+        // Do not schedule the release of the entries' memory while the queue of disk writes is full. Some entries may
+        // not have been submitted yet, so they would still be in memory after the outstanding writes finish.
         if (proposed + received > 0 && shares.areLimited() && writes.hasRoom()) {
             charges.addLast(new Charge(writes.finished() + writes.count(), proposed, received));
             proposed = 0;

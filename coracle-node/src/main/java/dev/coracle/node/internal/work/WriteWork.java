@@ -25,8 +25,8 @@ public sealed interface WriteWork {
     record Record(SnapshotMetadata snapshot, HardState state) implements WriteWork {}
 
     /**
-     * A write of the commit index that must be synced. A committed configuration change takes effect only after such a
-     * write has made its commit durable.
+     * A synced write of the commit index. A configuration change takes effect only after a commit index that covers it
+     * has been made durable in this way.
      */
     record Commit(HardState state) implements WriteWork {}
 }

@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 public final class Terminal {
     private Terminal() {}
 
-    /** Escapes the characters that move the cursor or cannot be seen. */
+    /** Returns the code points as a string, with control and invisible characters escaped. */
     public static String visible(IntStream codePoints) {
         return codePoints.mapToObj(Terminal::visible).collect(Collectors.joining());
     }

@@ -48,7 +48,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
     private @Nullable ConfigException failure;
     private @Nullable TomlTable options;
 
-    /** The file's settings outside of the command's table. */
+    /** Returns the raftify settings, which are the file's keys outside the command's own TOML table. */
     public RaftifyConfig config() throws ConfigException {
         if (failure != null) {
             throw failure;

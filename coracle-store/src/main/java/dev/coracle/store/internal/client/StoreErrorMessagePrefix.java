@@ -4,9 +4,9 @@ import dev.coracle.CommandRefusedException;
 import dev.coracle.RaftException;
 
 /**
- * The message prefixes of the refusals that a member reports by throwing an exception, rather than in a normal
- * response. The sender of a request recognizes each refusal by its prefix. Released versions do so too, so the prefixes
- * must never change.
+ * The error message prefixes that identify why a member refused a request. They are used for refusals that are thrown
+ * as exceptions, rather than returned in a normal response. Released versions match on these prefixes, so they must
+ * never change.
  */
 public enum StoreErrorMessagePrefix {
     /**
@@ -20,8 +20,8 @@ public enum StoreErrorMessagePrefix {
     FULL("the store is full: "),
 
     /**
-     * The refusal for a query that failed because the member threw an exception, hung or stopped. Members of earlier
-     * versions also use it for a query that timed out.
+     * The prefix for a query that failed because the member threw an exception, hung or stopped. Earlier versions also
+     * use it for a query that timed out.
      */
     MEMBER_FAULT("the query ");
 
@@ -43,7 +43,7 @@ public enum StoreErrorMessagePrefix {
         return new CommandRefusedException(words + detail);
     }
 
-    /** Returns whether the failure is this refusal, raised either locally or by another member. */
+    /** Returns whether {@code failure} is a local or remote refusal whose message starts with this prefix. */
     boolean matches(Throwable failure) {
         Throwable cause = StoreExceptionFactory.cause(failure);
         return (cause instanceof RaftException ? cause.getCause() : cause) instanceof CommandRefusedException refusal

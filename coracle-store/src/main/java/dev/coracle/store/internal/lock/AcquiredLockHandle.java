@@ -62,8 +62,8 @@ final class AcquiredLockHandle implements Hold {
         token = won.token();
         claim.lease.onHeld(claim, token);
         scheduler.whenDone(claim.lost, () -> end.complete(Optional.of(claim.lost.join())));
-        // If onEnd or onLoss throws, ignore the error instead of retrying the callback. They only update counters and
-        // write log messages.
+        // Ignore exceptions from onEnd and onLoss. These callbacks only update counters and write log messages, so they
+        // need no retry.
         scheduler.whenDone(end, (reason, failure) -> onEnd.run(), thrown -> {});
         scheduler.whenDone(loss, (reason, failure) -> onLoss.accept(reason), thrown -> {});
         scheduler.whenDone(end, () -> end.join().ifPresent(loss::complete));
@@ -95,7 +95,7 @@ final class AcquiredLockHandle implements Hold {
     }
 
     /**
-     * Runs an action when the hold is lost, on the thread that detects the loss. The action must be idempotent and must
+     * Runs an action when the lock is lost, on the thread that detects the loss. The action must be idempotent and must
      * not block.
      */
     void onLoss(Runnable action) {
@@ -147,7 +147,9 @@ final class AcquiredLockHandle implements Hold {
         }
     }
 
-    /** Marks the hold as ended, and then starts to delete its key. Idempotent and non-blocking. */
+    /**
+     * Marks the lock as no longer held, and then starts to delete its key from the store. Idempotent and non-blocking.
+     */
     CompletableFuture<Boolean> giveUp() {
         CompletableFuture<Boolean> withdrawn;
         try {

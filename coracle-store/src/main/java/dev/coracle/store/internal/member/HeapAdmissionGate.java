@@ -11,12 +11,12 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses commands that would not fit in some member's heap, before they enter the log. Only the leader decides, and
- * none of this state is replicated. Thread-safe.
+ * Keeps commands out of the log if they would not fit in some member's heap. Only the leader makes this check, and none
+ * of its state is replicated. Thread-safe.
  *
- * <p>A write that grows the store is <i>refused</i> once the keys and leases have reached a {@link HeapBudget}'s limit,
- * unless it fits in the reserve for locks ({@link ReservedHeapForLocks}). A write is <i>held back</i>, and retried by its client,
- * if the space is only taken temporarily by the history or by other writes in flight.
+ * <p>Once the keys and leases have reached a {@link HeapBudget}'s limit, a write that grows the store is refused,
+ * unless it fits in the reserve for locks ({@link ReservedHeapForLocks}). If the space is only occupied temporarily, by
+ * the revision history or by other writes in flight, the write gets an error that makes its client retry.
  */
 final class HeapAdmissionGate {
     /**
@@ -57,8 +57,9 @@ final class HeapAdmissionGate {
     private long pending;
 
     /**
-     * The limit on {@link #admitted} that applies until all members have been asked for their heap sizes. Writes beyond
-     * the limit are rejected temporarily. The value is {@code Long.MAX_VALUE} once all members have been asked.
+     * The limit on {@link #admitted}, the total heap cost of admitted commands, while some members have not yet been
+     * asked for their heap size. Writes beyond the limit get a retryable error. The value is {@code Long.MAX_VALUE}
+     * once all members have been asked.
      */
     private long unaskedLimit = Long.MAX_VALUE;
 
@@ -121,12 +122,12 @@ final class HeapAdmissionGate {
         if (growth == StoreState.Growth.NET) {
             throw StoreErrorMessagePrefix.FULL.exception(StoreCapacityUsage.ofHeap(tightest, state));
         }
-        // A snapshot in progress or a watch can keep old versions of the store in memory. Count that memory only in a
-        // single-member cluster, and only the part that exceeds the amount allowed for a normal history compaction.
+        // A snapshot in progress or a watch can keep old versions of the store in memory. In a single-member cluster,
+        // count the part of that memory that exceeds the allowance for a normal history compaction.
         long earlierBytes =
                 tightest.alone() ? Math.max(0, earlier.bytesBeside(state) - 2 * tightest.leastHistoryBytes()) : 0;
         synchronized (this) {
-            // A "trade" is a command that fits into a full store only because it shrinks some keys while it grows
+            // A full store can still admit a "trade": a command that offsets the growth of some keys by shrinking
             // others. Admit only one trade at a time, because concurrent trades could all count on shrinking the same
             // key.
             boolean trades = growth == StoreState.Growth.TRADED;
@@ -148,8 +149,8 @@ final class HeapAdmissionGate {
         try {
             return request instanceof Request.Write write ? state.growthBy(write.txn()) : StoreState.Growth.NET;
         } catch (StoreException refusal) {
-            // The command is invalid in the current state, but admit it and let apply() produce the response. It may be
-            // a retry of a command that has already succeeded, and must then get its original result.
+            // The command is invalid in the current state. Admit it anyway, because it may be a retry of a command that
+            // has already succeeded, and apply() must then return the original result.
             return StoreState.Growth.NONE;
         }
     }
@@ -165,8 +166,8 @@ final class HeapAdmissionGate {
     }
 
     /**
-     * Returns whether every member's heap has space for another write. The check does not require the new write's whole
-     * cost to fit, because a large write might then never be admitted.
+     * Returns whether every member's heap has space for another write. The new write's own cost is not added to the
+     * usage, because a large write might then never be admitted.
      */
     private boolean hasRoom(long cost, long otherBytes, StoreState state) {
         for (HeapBudget budget : budgets) {
@@ -203,9 +204,9 @@ final class HeapAdmissionGate {
     }
 
     /**
-     * Returns whether the caller should check for admitted commands that were never committed, so that their heap cost
-     * can be released. The result is true if a write was temporarily rejected since the previous call, and some
-     * admitted commands have not been applied yet.
+     * Returns whether the caller should look for admitted commands that were never committed, in order to release their
+     * heap cost. True if a write has been told to retry since the previous call, while some admitted commands are still
+     * unapplied.
      */
     synchronized boolean takeHeldBack() {
         boolean result = heldBack && pending > 0;

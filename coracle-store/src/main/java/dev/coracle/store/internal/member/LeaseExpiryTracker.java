@@ -142,7 +142,7 @@ final class LeaseExpiryTracker {
 
     /**
      * Gives a lease the highest expiry priority, so that it is expired before other leases that are due at the same
-     * time. Used for leases that a lock's waiters depend on.
+     * time. Used for the leases of clients that hold a lock or wait for one.
      */
     synchronized void prefer(long id) {
         Note old = notes.get(id);
@@ -156,7 +156,7 @@ final class LeaseExpiryTracker {
     }
 
     private void add(Note note) {
-        Long id = note.id; // Box first, since boxing can run out of memory between the two updates.
+        Long id = note.id; // Box now, so that no allocation fails between the updates.
         ranked(note.rank).add(note);
         notes.put(id, note);
     }
@@ -184,8 +184,8 @@ final class LeaseExpiryTracker {
 
     /**
      * Returns up to {@code MAX_BATCH} leases whose timers are due, each with the time that has elapsed on its timer.
-     * {@code ledNanos} is how long this member has been the leader. It is used to omit leases that the new leader's
-     * grace period still protects.
+     * Omits leases that are still in the grace period that follows an election. {@code ledNanos} is how long this
+     * member has been the leader.
      */
     synchronized List<Request.Aging> due(long ledNanos) {
         long nowNanos = now();

@@ -7,9 +7,9 @@ import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreState;
 
 /**
- * A small amount of extra heap that keeps locks working while the store is full and other writes are refused. Its usage
- * is measured from the moment at which this member first finds the store over its heap limit. It is therefore available
- * even if an older version let the store grow far beyond that limit. Thread-safe.
+ * A small amount of extra heap that keeps locks working while the store is full and other writes are refused. Only
+ * growth after this member first finds the store over its heap limit counts against the reserve. The reserve is
+ * therefore available even if an older version let the store grow far beyond that limit. Thread-safe.
  */
 final class ReservedHeapForLocks {
     private static final ByteString PROCESSES = ByteString.copyFromUtf8(LockAndMapKeyNaming.PROCESSES);
@@ -41,8 +41,8 @@ final class ReservedHeapForLocks {
     }
 
     /**
-     * Updates the usage of the heap reserve for locks after a command was applied. While the store is over its heap
-     * limit, lock commands increase the usage and deletions decrease it. Other writes do not affect it.
+     * Updates how much of the heap reserve for locks is in use, after a command was applied. While the store is over
+     * its heap limit, lock commands use up the reserve, and commands that shrink the store replenish it.
      */
     void applied(Request request, StoreState before, StoreState after) {
         long growth = after.live().atMost() - before.live().atMost();

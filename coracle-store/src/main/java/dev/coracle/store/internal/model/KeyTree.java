@@ -152,7 +152,7 @@ final class KeyTree {
         return splice(first, first + 2, joined.items.length > MAX_ITEMS ? joined.split() : parentOf(joined));
     }
 
-    @SuppressWarnings("ReferenceEquality") // Keep only the new key array, even if the old one is equal.
+    @SuppressWarnings("ReferenceEquality") // Lets an equal but older key array be freed.
     private KeyTree replace(int place, byte[] key, Object item, int newSize) {
         Object[] newItems = items.clone();
         newItems[place] = item;
@@ -164,7 +164,10 @@ final class KeyTree {
         return new KeyTree(newKeys, newItems, leaf, newSize);
     }
 
-    /** Returns a node in which a range of items is replaced by all items of another node at the same depth. */
+    /**
+     * Returns a copy of this node in which the items in [from, to) are replaced by the items of {@code other}. Both
+     * nodes must be at the same depth.
+     */
     private KeyTree splice(int from, int to, KeyTree other) {
         return new KeyTree(
                 splice(keys, from, to, other.keys),

@@ -42,8 +42,8 @@ public final class StoreCommandApplier {
     }
 
     /**
-     * Returns the events of the revisions that the command has created. Events are included even if their revision has
-     * already been compacted out of the history.
+     * Returns the key change events of the revisions that the command has created, even if the history has since been
+     * compacted past those revisions.
      */
     public List<Event> events() {
         return events;
@@ -142,8 +142,8 @@ public final class StoreCommandApplier {
     private void begin(long clusterId) {
         RevisionHistory history = state.history();
         if (state.clusterId() != 0 && state.clusterId() != clusterId) {
-            // Set the revision to the current time in microseconds. This exceeds every revision that the old cluster
-            // used after the backup, because it created fewer than a million revisions per second.
+            // The store was restored into a new cluster. Advance the revision to the current time in microseconds, so
+            // that it exceeds all revisions of the old cluster, which created fewer than a million per second.
             long micros = entry.time().map(time -> time.toEpochMilli() * 1000).orElse(0L);
             history = RevisionHistory.of(Math.max(micros, state.revision() + 1), true, state.keys(), List.of());
         }

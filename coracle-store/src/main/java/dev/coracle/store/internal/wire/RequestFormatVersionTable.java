@@ -12,16 +12,15 @@ import static dev.coracle.store.internal.wire.StoreRequestSchema.Field.value;
 /**
  * Lists every request kind, field and constant of the store under the format level (format version) that introduced it.
  * Members refuse anything that is not listed. A command is sent only after all members are known to support the highest
- * level that it uses.
+ * level that the command uses.
  *
- * <p>A released level must never change. Add new items at the end, after {@code .level(N)} with a level that is not
- * released yet. docs/internals/design-decisions.md has the full rules, including those for queries and for applying
- * commands.
+ * <p>Never change the items of a level that has been released. Add new items at the end, after {@code .level(N)} with
+ * an unreleased level. The full rules are in docs/internals/design-decisions.md.
  */
 final class RequestFormatVersionTable {
     /**
-     * The format level (format version) of the store's first release, 86047c16. Every member supports it, so commands
-     * of this level can always be sent.
+     * The format level (format version) of the first Coracle release that included the store (86047c16). Every member
+     * supports this level, so its commands can always be sent.
      */
     static final int FIRST = 3;
 

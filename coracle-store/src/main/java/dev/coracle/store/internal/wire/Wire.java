@@ -21,7 +21,10 @@ public final class Wire {
     /** The maximum size of a log entry: the largest transaction plus its envelope. */
     public static final int MAX_ENTRY_BYTES = MAX_REQUEST_BYTES + 1024;
 
-    /** The first format level at which leaders refuse requests with unknown fields, instead of logging them. */
+    /**
+     * The first format level at which leaders refuse requests with unknown fields, instead of appending them to the
+     * Raft log.
+     */
     public static final int STRICT_LEVEL = 5;
 
     private Wire() {}
@@ -62,8 +65,8 @@ public final class Wire {
     }
 
     /**
-     * Returns an enum constant's number on the wire. The constants are declared in that order, which tests with fixed
-     * bytes enforce.
+     * Returns an enum constant's number on the wire, which is its ordinal. Tests with fixed bytes guard against
+     * reordering the constants.
      */
     @SuppressWarnings("EnumOrdinal")
     static int numberOf(Enum<?> constant) {

@@ -15,8 +15,8 @@ final class Life {
     final Change origin;
 
     /**
-     * The key that identifies a replica's files on its host, for the first replica that started in this incarnation of
-     * the group.
+     * The storage key of the first replica that started in this incarnation. A storage key identifies a replica's files
+     * on its host.
      */
     final long key;
 
@@ -28,20 +28,20 @@ final class Life {
     final List<Booking> journal = new ArrayList<>();
 
     /**
-     * A number that identifies the point in the cluster's history that this group's state reflects. A restore or
-     * recovery assigns a new number. Two groups with the same number must agree on which messages they have exchanged.
+     * Identifies the timeline to which this group's state belongs. A restore or recovery assigns a new number. Two
+     * groups with the same number must agree on which messages they have exchanged.
      */
     int moment;
 
     /**
-     * Whether the group's publishing of events is suspended until the operator resumes it. If the group was restored as
-     * a copy of another group, its timers and messages are suspended too.
+     * Whether the group must not publish events until the operator resumes publishing. For a group that was restored as
+     * a copy of another group, this also covers timers and messages.
      */
     boolean isHeld;
 
     /**
-     * Whether this group is missing from the restored cluster although it still existed when the backup finished. A
-     * group that the operator had discarded by then does not count.
+     * Whether a restore left this group out, although the group still existed when the backup finished. False if the
+     * operator had already discarded the group by then.
      */
     boolean isLeftBehind;
 
@@ -52,8 +52,8 @@ final class Life {
     Life predecessor;
 
     /**
-     * The last surviving event that Coracle reported when it restored or recovered the group into this incarnation, or
-     * null if it reported none.
+     * The last event that survived the restore or recovery that began this incarnation, as reported by Coracle. Null if
+     * none was reported.
      */
     @Nullable
     LastEvent lastEvent;

@@ -43,9 +43,9 @@ public final class Coroutine {
                 runToEnd(code);
             }
 
-            // An interrupt from another thread is only recorded here, and is delivered when the coroutine resumes. A
-            // direct interrupt would be nondeterministic: the coroutine's thread is waiting, and its interrupt flag
-            // would change at an unpredictable time.
+            // Record an interrupt from another thread, and deliver it when the coroutine resumes. Interrupting the
+            // waiting thread directly would change its interrupt flag at an unpredictable time, and make the simulation
+            // nondeterministic.
             @Override
             public void interrupt() {
                 if (equals(currentThread())) {

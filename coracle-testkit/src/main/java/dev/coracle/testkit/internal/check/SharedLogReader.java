@@ -38,7 +38,7 @@ public final class SharedLogReader implements WalReader.Records {
     private final WalReader journal;
     private final DurableLog log;
 
-    /** The journal's log entries that follow the most recently read summary, by index. */
+    /** The journal's entries after the last journal snapshot that was read, by index. */
     private final TreeMap<Long, ByteBuffer> entries = new TreeMap<>();
 
     private long recordedSummary;
@@ -46,9 +46,9 @@ public final class SharedLogReader implements WalReader.Records {
     private long replayed;
 
     /**
-     * An entry file that is missing from the disk although the journal's latest snapshot lists it, or null. The missing
-     * file is harmless if a later journal record makes it obsolete. Such a record either drops the replica, or commits
-     * a snapshot that reaches index {@code missingUpTo}.
+     * An entry file that the journal's latest snapshot lists but that is not on disk, or null. That is harmless if a
+     * later journal record makes the file obsolete, by deleting the replica or by committing a snapshot that reaches
+     * index {@code missingUpTo}.
      */
     private @Nullable Path missing;
 
@@ -69,8 +69,8 @@ public final class SharedLogReader implements WalReader.Records {
     }
 
     /**
-     * Returns the log of the replica with the given storage key. If the replica is dropped, the log keeps its last
-     * state.
+     * Returns a view of the durable log of the replica with the given storage key. If the replica is deleted, the view
+     * keeps its last contents.
      */
     public static DurableLog open(SimDisk disk, long key, DurableLog.Listener listener) {
         return new SharedLogReader(disk, key, listener).log;
@@ -307,8 +307,8 @@ public final class SharedLogReader implements WalReader.Records {
         int dataAt = 2 * Long.BYTES + 1 + Integer.BYTES;
         int dataEnd = dataAt + Math.max(0, bytes.getInt(dataAt - Integer.BYTES));
         checksum.update(bytes.slice(0, dataEnd));
-        // Of the entry's context, hash only the leading timestamp. The "skipped" flag after it exists only on some
-        // members, and would make their hashes differ.
+        // Hash only the timestamp at the start of the entry's context. The context may also have a "skipped" flag,
+        // which differs between members.
         checksum.update(bytes.slice(dataEnd + Integer.BYTES, Math.min(Long.BYTES, Math.max(0, bytes.getInt(dataEnd)))));
         long term = bytes.getLong();
         return new Stored(bytes.getLong(), term, bytes.get() != 0, checksum.getValue());

@@ -254,8 +254,8 @@ public final class Operator {
     }
 
     /**
-     * Records that a fault is about to damage the disk of member {@code id} on {@code host}. Pass 0 as the id to clear
-     * the record if the fault did no damage after all.
+     * Records that a fault is about to damage the disk of member {@code id} on {@code host}. If the fault turns out to
+     * do no damage, call this method again with the ID 0.
      */
     public void setDamagedId(int host, long id) {
         hostRecords.get(host).damagedId = id;
@@ -328,8 +328,8 @@ public final class Operator {
     }
 
     /**
-     * Tells whether some running member that joined the cluster later was never given the current address of host
-     * {@code first}. If so, {@code first} must restart with the addresses of all hosts, or the two members might never
+     * Returns whether any running member that joined after bootstrapping was started without the current address of
+     * host {@code first}. If so, {@code first} must restart with the addresses of all hosts, or the two might never
      * find each other.
      */
     private boolean isUnknownToAJoiner(int first) {

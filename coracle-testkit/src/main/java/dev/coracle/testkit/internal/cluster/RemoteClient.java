@@ -65,8 +65,8 @@ public final class RemoteClient<T> {
     }
 
     /**
-     * Returns whether {@code result} is one that a {@link ClusterClient} can also get from a cluster without a leader.
-     * After such a result, the client may still not know the cluster's ID.
+     * Returns whether a {@link ClusterClient} could have received {@code result} while the cluster had no leader. Such
+     * a result does not prove that the client has learned the cluster's ID.
      */
     private static boolean mayBeWithoutLeader(@Nullable Object result) {
         if (result instanceof List<?> list) {

@@ -379,10 +379,9 @@ public final class Nemesis {
                 yield inject(Fault.SNAPSHOT, host) && members.join(1);
             }
             case SECOND_CLUSTER -> {
-                // This fault moves the host to a new address, and starts a second cluster with one member at the old
-                // address. If the moved host runs member 1, the founder of the original cluster, then the second
-                // cluster's member sometimes gets the id 1 too. To the original cluster, that looks as if its founder
-                // had restarted without any data.
+                // Move the host to a new address, and start a second, single-member cluster at the old address. If the
+                // host runs member 1, which bootstrapped the original cluster, sometimes give the new member ID 1 too.
+                // It then looks like the original member restarted without its data.
                 boolean founder = cluster.id(host) == 1 && faultRandom.nextBoolean();
                 yield done.getOrDefault(fault, 0) < MAX_MOVES
                         && otherClusters.mayStart()

@@ -18,8 +18,7 @@ import java.util.stream.Stream;
  */
 final class Groups {
     /**
-     * The name that a group gets when it is restored as a copy while the original still exists. The simulated clients
-     * send no requests to the copy.
+     * The name under which a copy of an existing group is restored. The simulated clients send no requests to the copy.
      */
     static final String COPY = "copy";
 
@@ -29,7 +28,7 @@ final class Groups {
      */
     static final String HOSTS = "the hosts";
 
-    /** The claim that an operator must hold to take a backup. */
+    /** The name of the exclusive lock that a simulated operator must hold to take a backup. */
     static final String BACKUP = "the backup";
 
     private final Waiting waiting;

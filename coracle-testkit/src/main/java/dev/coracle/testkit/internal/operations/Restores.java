@@ -73,8 +73,7 @@ record Restores(
         backups.takeFirst(random);
         return groups.with(groups.names(), () -> {
             if (followsOutage) {
-                // Stop one group first. Messages to that group then remain undelivered while the groups that sent them
-                // are restored.
+                // Stop one group first, so that messages to it are still undelivered when their senders are restored.
                 repairs.stop(Groups.any(business.declaredGroups(), random), random);
             }
             return replaceAll(backups.choose(random), random.nextBoolean());
@@ -140,9 +139,9 @@ record Restores(
 
     private boolean foundFrom(Backup backup, boolean publishes) {
         giveUpCluster(backup);
-        // Test a faulty application release on this backup only if all groups were backed up at the same moment, and no
-        // faulty release has run before. In other backups, the effects of some log entries may never have been checked,
-        // or may already be known to differ.
+        // Test a faulty application release only on a backup that captured all groups at the same moment, and only if
+        // no faulty release has run before. In other backups, the events and messages of some log entries may be
+        // unchecked, or already known to differ.
         if (backup.isOfOneMoment() && !fleet.hadMistake()) {
             tryMistake(backup);
         }

@@ -54,8 +54,8 @@ final class EffectsOnHosts implements EffectsShape {
                     .applicationVersion(choices.since())
                     .publisher(Tally.TOPIC, choices.receiver().publisherOf(host));
             if (placement != null) {
-                // Synchronize this host's wall clock explicitly. That normally happens when the host starts a state
-                // machine that uses effects, but this host may get only a replica of a group that uses none.
+                // Synchronize this host's wall clock explicitly. Normally that is a side effect of starting a state
+                // machine that uses events, messages or timers, but this host may never get one.
                 host.synchronizeCalendar();
                 placement.configure(processes.numberOf(host), builder);
             }
@@ -170,8 +170,8 @@ final class EffectsOnHosts implements EffectsShape {
 
     @Override
     public boolean restoreOlderState(Operator operator, Runnable meanwhile, SplittableRandom random) {
-        // In three of four runs, discard the earlier backup and take a new one while clients are active. Backups that
-        // succeed during the faults have often captured an idle cluster, which tests less.
+        // In three of four runs, discard the earlier backup and take a new one while clients are active. A backup that
+        // succeeded despite the faults often captured an idle cluster, and so makes a weaker test.
         backup = random.nextInt(4) == 0 ? backup : null;
         for (int tries = 0; backup == null || backingUp; tries++) {
             RunSteps.require(Invariant.BACKUP_COMPLETE, tries < 200, "healthy hosts write no backup: " + cluster);

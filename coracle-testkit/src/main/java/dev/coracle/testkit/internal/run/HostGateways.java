@@ -62,8 +62,8 @@ final class HostGateways {
     }
 
     /**
-     * Returns the factory of the clients that a {@code HarmfulRequest} test uses to send its requests to a group.
-     * Requests to verify the replicas' state are sent through a replica instead of a client.
+     * Returns the clients with which a {@code HarmfulRequest} test sends its requests to a group. Its requests to
+     * verify the replicas' state go through a replica instead.
      */
     <C, R extends @Nullable Object> HarmfulRequest.Senders<C, R> harmfulSenders(
             HostedGroup<?, ?> group, SplittableRandom random) {
@@ -147,8 +147,8 @@ final class HostGateways {
         GroupType<C, R, ?> type = (GroupType<C, R, ?>) type(group);
         Shards<C, R> shards = (Shards<C, R>) sets.get(name);
         if (shards == null && !name.equals(group)) {
-            // HostClient.shards() blocks until a host responds, so call it on a separate thread. Until it returns, get
-            // each shard's client by the shard's name instead of by a key.
+            // HostClient.shards() blocks until a host responds, so call it on a separate thread. Until its result is
+            // available, the code below addresses shards by name instead of by key.
             var unused = cluster.calls()
                     .block(
                             remote.process(),
@@ -168,8 +168,8 @@ final class HostGateways {
     }
 
     /**
-     * Picks the host whose local client sends a request. A host's client can also reach groups that have no replica on
-     * that host.
+     * Picks a host from which to send a request to the group. The host need not have a replica of the group;
+     * {@code withReplica} is the fallback.
      */
     private int anyHostFor(String group, int withReplica, SplittableRandom random) {
         int other = cluster.group(group).isAssigned()

@@ -22,9 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * Simulates the pods of a {@link StatefulSet} for one seed. The pods start in any order and lose volumes. No
- * acknowledged write may be lost, and the cluster must recover automatically. A "reckless" run may lose any number of
- * volumes; the pods may then wait forever, but must not bootstrap a second cluster.
+ * One simulation run of the pods of a {@link StatefulSet}. The pods start in any order and sometimes lose their
+ * volumes. No acknowledged write may be lost, and the cluster must recover automatically. Some runs, called "reckless",
+ * lose more volumes than the cluster can survive. In those, the pods may wait forever, but must not bootstrap a second
+ * cluster.
  */
 public final class PodRun implements SeedRun {
     private static final int WRITES = 100;
@@ -97,7 +98,7 @@ public final class PodRun implements SeedRun {
     @Override
     public SeedReport run() {
         faults.begin();
-        // Add two more pods immediately, later, or never.
+        // Choose the write before which two pods are added. A value of WRITES or more means never.
         int growsAt = random.nextBoolean() ? random.nextInt(2 * WRITES) : 0;
         for (int number = 0; number < WRITES; number++) {
             if (number == growsAt) {
@@ -110,8 +111,8 @@ public final class PodRun implements SeedRun {
         if (processes.runUntil(pods::isWhole, reckless ? TEMPTATION : Timing.RECOVERY_LIMIT) || !reckless) {
             requireAllWrites();
             if (losesVolumes && processes.hosts() > founders && random.nextBoolean()) {
-                // Erase the volumes of all initial members. They must not bootstrap a new cluster, because the pods
-                // that joined later keep calling them and so reveal that a cluster exists.
+                // Erase the volumes of all initial members. They must not bootstrap a new cluster, because calls from
+                // the pods that joined later tell them that one exists.
                 IntStream.range(0, founders).forEach(pods::loseVolume);
                 processes.run(TEMPTATION);
             }

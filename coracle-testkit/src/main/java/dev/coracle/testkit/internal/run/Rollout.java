@@ -20,8 +20,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Simulates a Kubernetes rollout that evicts pods or replaces their volumes. Each step starts as soon as all pods are
- * ready, with no other check. The simulation's internal state is used only to verify that each step is safe.
+ * Simulates a Kubernetes rollout that evicts pods or replaces their volumes. Each step starts as soon as all pods
+ * report that they are ready. The rollout inspects the replicas directly only to verify that each step is safe.
  */
 final class Rollout {
 

@@ -39,7 +39,7 @@ final class TenantLedger {
     /** Maps each command's identifying string (its "mark") to the ID of the first group that applied the command. */
     private final Map<String, Long> appliers = new HashMap<>();
 
-    /** The storage key of each replica, by group and member ID. */
+    /** The key that identifies each replica's files on its host, by the pair of group ID and member ID. */
     private final Map<List<Long>, Long> keys = new HashMap<>();
 
     private final Set<List<Long>> broken = new HashSet<>();

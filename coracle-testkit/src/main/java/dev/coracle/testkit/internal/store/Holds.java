@@ -73,9 +73,9 @@ final class Holds {
     private final Map<String, AcquiredHold> lastWriters = new HashMap<>();
 
     /**
-     * The store keys that were written since the cluster was created or last restored from a backup. Acquiring a lock
-     * writes a key, so a holder whose key is missing here acquired its lock before the restore. Such a holder is exempt
-     * from the check of mutual exclusion, but not from the check of fencing tokens.
+     * The store keys that were written since the cluster was created or last restored from a backup. If a lock holder's
+     * key is missing here, the holder acquired the lock before the restore. Mutual exclusion is not checked for such a
+     * holder, but its fencing token is.
      */
     private final Set<ByteString> ownKeys = new HashSet<>();
 
@@ -132,7 +132,8 @@ final class Holds {
     }
 
     /**
-     * Checks whether fencing tokens may have decreased, because a cluster was restored while its wall clock was behind.
+     * Returns whether fencing tokens are allowed to have decreased. That happens if a cluster is restored while the
+     * wall clock, from which it derives its first token, is behind.
      */
     boolean hasCalendarGoneBack() {
         return calendarWentBack;
@@ -201,9 +202,8 @@ final class Holds {
         if (command instanceof Request.Renew renew && leases.containsKey(renew.id())) {
             LeaseState lease = state.lease(renew.id());
             long endNanos = context.nowNanos() + Users.Rules.shortestNanos(Duration.ofMillis(lease.ttlMillis()));
-            // Record the new expiry time only if this renewal has a higher log index than the last recorded renewal. A
-            // cluster that was restored to an older state applies old renewals a second time, and such a repeat must
-            // not postpone the recorded expiry time.
+            // Ignore this renewal unless its log index is higher than that of the last one recorded. A restored cluster
+            // applies old renewals again, and those must not postpone the recorded expiry time.
             earliestEnds.merge(
                     renew.id(), new End(lease.stamp(), endNanos), (old, next) -> next.index > old.index ? next : old);
         } else if (command instanceof Request.Age age && exclusive) {

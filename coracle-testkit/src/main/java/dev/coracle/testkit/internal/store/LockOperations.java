@@ -269,9 +269,8 @@ final class LockOperations {
     }
 
     /**
-     * Simulates the work that a client does under a lock: checks that the lock is still held, sleeps, and then makes a
-     * write that carries the lock's fencing token. The sleep imitates a pause during which the client may lose the
-     * lock.
+     * Simulates the work that a client does under a lock. The client checks whether the lock is still held, sleeps, and
+     * then writes with the lock's fencing token. During the sleep, the client may lose the lock.
      */
     private void work(Holds.AcquiredHold held, SplittableRandom random) throws InterruptedException {
         User user = held.user();
@@ -336,8 +335,8 @@ final class LockOperations {
     }
 
     /**
-     * Returns whether a lock's key may have vanished from the store without its holder knowing. If so, releasing a lock
-     * that still seems valid may correctly report that the lock was lost.
+     * Returns whether a lock's key may have been deleted from the store without its holder knowing. If so, it is not an
+     * error if releasing an apparently valid lock reports that the lock was lost.
      */
     static boolean mayLackKey(Users.Rules rules, User user) {
         return rules.breaksLeases() || user.generation.isOver;

@@ -44,11 +44,11 @@ final class SharingOperations {
     private static final Duration WORK = Duration.ofMillis(20);
 
     /**
-     * The two asynchronous ways to acquire a lock, semaphore or election: without and with a timeout.
+     * The two asynchronous methods that acquire a lock, semaphore or election: one without a timeout, and one with.
      *
      * @param untimedName the method name under which calls of {@code untimed} are recorded; {@code timedName} does the
      *     same for {@code timed}
-     * @param check receives the hold that either call acquires
+     * @param check checks the {@code Hold} that either method returns
      */
     private record Calls(
             String untimedName,

@@ -14,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Simulates name resolution for one caller's connections. A connection that a stale name directed to the wrong port
- * stays connected there until that port closes or the transport's real {@link NameWatch} closes the connection.
+ * Simulates DNS resolution for one caller's connections. A stale DNS entry can make a connection reach the wrong
+ * member. The connection stays there until that member's port closes, or until the production {@link NameWatch} closes
+ * the connection.
  */
 final class Names {
     /**

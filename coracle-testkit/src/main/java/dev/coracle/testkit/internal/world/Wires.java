@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  */
 interface Wires {
     /**
-     * The open port of a member or a host.
+     * A listening port of a standalone member or a multi-group host.
      *
-     * @param handlers returns the RPC handler of the group with a given cluster ID, or null if there is none
+     * @param handlers maps a group's cluster ID to the group's RPC handler, or to null if there is none
      */
     record Port(
             SimProcess process, World.Binding binding, boolean isHost, LongFunction<@Nullable CallHandler> handlers) {}

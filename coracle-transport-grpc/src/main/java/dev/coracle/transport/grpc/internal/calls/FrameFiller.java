@@ -18,12 +18,12 @@ final class FrameFiller {
      */
     private static final long SLOW_YIELD_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-    /** After a slow yield, yielding is suspended for this multiple of the yield's duration. */
+    /** If {@code Thread.yield()} was slow, the sender stops yielding for this multiple of the time lost. */
     private static final int PAUSE_FACTOR = 32;
 
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The time until which yielding is suspended. */
+    /** The time until which the sender does not yield the CPU to fill frames. */
     private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
 
     /**

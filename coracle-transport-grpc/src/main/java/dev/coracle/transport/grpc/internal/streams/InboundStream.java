@@ -351,8 +351,8 @@ public final class InboundStream {
     }
 
     /**
-     * Receives gRPC's callbacks on the event loops, and runs their work one task at a time in the stream's
-     * {@code serial} executor.
+     * The gRPC listener of the stream. It is called on Netty's event loops, and passes the work to the {@code serial}
+     * executor, which runs one task at a time.
      */
     private final class Callbacks extends ServerCall.Listener<byte[]> implements FramedServerCall.InPlaceReader {
         @Override

@@ -75,7 +75,7 @@ final class Rehearsal {
      * @param withServer whether to test gRPC's server as well as its client. The server can be broken by incompatible
      *     libraries even if the client works
      */
-    @SuppressWarnings("deprecation") // The successor of DefaultEventLoopGroup needs Netty 4.2.
+    @SuppressWarnings("deprecation") // DefaultEventLoopGroup's replacement is missing in Netty 4.1.
     static void run(boolean withServer, CompletableFuture<Void> outcome) throws IOException {
         EventLoopGroup loop = new DefaultEventLoopGroup(1, DaemonThreads.named("coracle-grpc-check"));
         try {
