@@ -235,8 +235,8 @@ public final class GroupType<C, R extends @Nullable Object, S extends StateMachi
 
     /**
      * Returns a copy of this type that takes a snapshot after the given number of bytes of log entries, as described
-     * for {@link RaftBuilder#snapshotBytes}. The default is capped at 1/512 of the free disk space, so that the logs of
-     * all groups fit on the disk.
+     * for {@link RaftBuilder#snapshotBytes}. If this method is not called, the threshold is at most 1/512 of the free
+     * disk space, so that the logs of all groups fit on the disk.
      */
     public GroupType<C, R, S> snapshotBytes(long value) {
         return with(builder -> builder.snapshotBytes(value));

@@ -72,7 +72,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C, R>>
         implements Proposer<C, R>, AutoCloseable {
-    // Exactly one of the two fields "own" and "pending" is non-null.
+    // Exactly one of the next two fields is non-null.
     private final @Nullable GroupMemberAssembler<C, R, S> own;
     private final @Nullable UncreatedReplicaPlaceholder<C, R, S> pending;
 
@@ -661,8 +661,9 @@ public final class Raft<C, R extends @Nullable Object, S extends StateMachine<C,
     }
 
     /**
-     * Returns the engine that runs this member, or null while this object stands for a
-     * {@linkplain RaftHost#pendingReplica replica that has not started yet}. A non-null result never changes.
+     * Returns the components that run this member. Returns null if this object is a
+     * {@linkplain RaftHost#pendingReplica placeholder} for a replica that has not started yet. A non-null result never
+     * changes.
      */
     private @Nullable GroupMemberAssembler<C, R, S> running() {
         return pending == null ? own : pending.engine();

@@ -25,7 +25,7 @@ public final class DiskProbe {
      * @param nanos the total duration
      */
     public record Syncs(LatencyHistogram latencies, long nanos) {
-        /** The rate of the writes, each with its fdatasync. */
+        /** Returns the number of writes per second. Each write includes its fdatasync. */
         public double perSecond() {
             return latencies.count() * 1e9 / nanos;
         }

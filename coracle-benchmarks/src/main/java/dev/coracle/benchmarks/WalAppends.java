@@ -38,8 +38,8 @@ final class WalAppends implements AutoCloseable {
     static final int ENTRY_BYTES = 128;
 
     /**
-     * The approximate size of a segment header. The bare loop starts at this offset, so that its batches cross page
-     * boundaries as the log's do.
+     * The approximate size of a log segment's header. The baseline's plain file writes start at this offset, so that
+     * they cross page boundaries where the log's writes do.
      */
     private static final int HEAD_BYTES = 104;
 
@@ -48,7 +48,7 @@ final class WalAppends implements AutoCloseable {
     private static final int BATCHES_FOR_ALLOCATION = 500;
     private static final int ZEROS = 1 << 20;
 
-    /** Sums the bytes that the log reports for its syncs. */
+    /** A storage observer that counts the bytes that the log has synced. */
     private static final class Written implements StorageObserver {
         private long bytes;
 
@@ -59,14 +59,14 @@ final class WalAppends implements AutoCloseable {
     }
 
     /**
-     * The result of an append benchmark. Rates are the medians of all rounds.
+     * The result of comparing log appends with a baseline of plain file writes. Rates are the medians of all rounds.
      *
      * @param entries the number of entries per batch
      * @param bytes the bytes that the log wrote per batch
      * @param batchesPerSecond the log's rate
-     * @param barePerSecond the bare loop's rate
-     * @param ratio the median of the per-round ratios of the two rates
-     * @param ownNanos the time per batch without a disk
+     * @param barePerSecond the baseline's rate
+     * @param ratio the median of the per-round ratios of the log's rate to the baseline's
+     * @param ownNanos the log's time per batch without disk I/O
      * @param allocatedBytes the bytes that the log's thread allocated per batch
      */
     record Result(
@@ -78,7 +78,7 @@ final class WalAppends implements AutoCloseable {
             double ownNanos,
             double allocatedBytes) {}
 
-    /** The rates of the log and of the bare loop in one round. */
+    /** The batches per second of the log and of the baseline (plain file writes) in one round. */
     private record Turn(double log, double bare) {}
 
     /** A log under test, with the generator of its batches. */
@@ -151,7 +151,10 @@ final class WalAppends implements AutoCloseable {
                 barePath, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
     }
 
-    /** Preallocates a new file for the bare loop, because each of the log's segments is a new file too. */
+    /**
+     * Preallocates a new file for the baseline's plain writes. The log also writes each segment to a new file, so this
+     * keeps the comparison fair.
+     */
     private void prepareBare() throws IOException {
         bare.close();
         bare = openBare();
@@ -180,7 +183,7 @@ final class WalAppends implements AutoCloseable {
      * Runs the benchmark.
      *
      * @param warmUpNanos the warm-up time
-     * @param nanos the measurement time, for the log and the bare loop together
+     * @param nanos the total time for measuring both the log and the baseline of plain file writes
      * @param stop checked after each round; true aborts the benchmark
      */
     Result measure(long warmUpNanos, long nanos, BooleanSupplier stop) throws IOException, StorageException {

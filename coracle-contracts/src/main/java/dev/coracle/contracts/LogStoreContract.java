@@ -188,7 +188,7 @@ public abstract class LogStoreContract {
         save(snapshot(5, 1));
         try (LogStore store = openAndRecover()) {
             store.append(GROUP, state(1, 1, 4), entries(1, 1, 6, 10));
-            // Index 3 has no snapshot file, and index 5 is not committed.
+            // Recovery must choose snapshot 4, because snapshot 3 has no file and snapshot 5 is not committed.
             for (long index = 2; index <= 5; index++) {
                 store.appendSnapshot(GROUP, snapshot(index, 1));
             }

@@ -253,11 +253,11 @@ public final class RawNode {
 
     /**
      * Creates the response that the storage thread returns after a write. The response contains the ID of the log's
-     * last entry and the current term. The server uses these to ignore the response if the entries have been
-     * overwritten in the meantime.
+     * last entry and the current term. The server compares both values with its current state, and ignores the response
+     * if the written entries may have been overwritten since.
      *
-     * <p>An ignored response leaves its entries unconfirmed. Every write therefore requests a new response until all
-     * entries are confirmed as stored.
+     * <p>If a response is ignored, the server does not learn that the entries are stored. So each later write asks for
+     * a response again, until all entries are known to be stored.
      */
     private StorageAppendReply storedReply(Snapshot snapshot) {
         EntryId last = server.raftLog.unstable().size() > 0 ? server.raftLog.lastId() : new EntryId(0, 0);

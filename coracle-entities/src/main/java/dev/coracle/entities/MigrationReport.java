@@ -11,8 +11,9 @@ import java.util.List;
  * @param rewritten the number of values that have been converted, or deleted because their table is dropped
  * @param failed the number of values that could not be converted, and are unchanged
  * @param failures descriptions of some of the values that could not be converted
- * @param neededDeclarations the fields and classes whose declarations must stay, because stored results, waiting
- *     messages or unconverted values still have an older schema
+ * @param neededDeclarations the fields and classes whose declared schema changes, such as {@code renamedField}, must
+ *     stay in the {@code EntityType}. They are needed to read stored results, waiting messages or unconverted values
+ *     that still have an older schema
  */
 public record MigrationReport(
         int shards,
@@ -28,7 +29,10 @@ public record MigrationReport(
         neededDeclarations = List.copyOf(neededDeclarations);
     }
 
-    /** Returns true if all shards have finished, and no stored value needs a declaration of the entity type any more. */
+    /**
+     * Returns true if the schema changes declared in the {@code EntityType} can be deleted, because all shards have
+     * finished and no stored value needs those declarations.
+     */
     public boolean declarationsCanBeDeleted() {
         return finishedShards == shards && failed == 0 && neededDeclarations.isEmpty();
     }

@@ -10,7 +10,7 @@ import dev.coracle.HostStatus;
 import dev.coracle.PlacementStatus;
 import org.jspecify.annotations.Nullable;
 
-/** Formats a host's own groups and the replica moves as JSON, for the status page. */
+/** Formats the status of a host's groups, and of replica moves between hosts, as JSON for the status page. */
 final class GroupsJson {
     private static final int WORST = 50;
 

@@ -197,11 +197,11 @@ public final class AgentRunner implements AutoCloseable {
     }
 
     /**
-     * Returns how long this runner's thread should sleep, which is at most the idle time that the worker requests.
+     * Returns how long this runner's thread should sleep: at most until the worker next needs to run.
      *
-     * <p>The sleep is also no longer than the shortest idle time that the worker requested during recent {@link #help}
-     * calls. The worker will probably request a similar time in the next such call. If this runner's thread wakes up by
-     * then anyway, the thread that calls {@code help} is spared the cost of waking it.
+     * <p>The sleep is also no longer than the shortest idle time that the worker requested after recent {@link #help}
+     * calls. The worker will probably request a similar time after the next {@code help} call. If this runner's thread
+     * wakes up within that time anyway, the caller of {@code help} need not wake it.
      */
     private long planSleep() {
         long now = clock.nanoTime();
@@ -213,8 +213,8 @@ public final class AgentRunner implements AutoCloseable {
 
     /**
      * Checks whether this runner's thread may keep sleeping after another thread has run the worker through
-     * {@link #help}. That is the case if the sleep ends before the worker next needs to run, or if the worker has no
-     * timer pending. Also records the worker's requested idle time in {@link #restNanos}.
+     * {@link #help}. The thread may keep sleeping if the worker has no timer pending, or if the sleep ends before that
+     * timer is due. Also records the time until the worker's next timer in {@link #restNanos}.
      */
     private boolean mayRest() {
         long now = clock.nanoTime();
@@ -241,8 +241,8 @@ public final class AgentRunner implements AutoCloseable {
         LockSupport.parkNanos(this, nanos);
         while (state != WAKING && !STATE.compareAndSet(this, ASLEEP, RUNNING)) {
             // This thread's sleep time is over, but another thread is running the worker in help(), so this thread must
-            // sleep again. The other thread may assume that this thread will soon wake up by itself. Calling wake()
-            // signals pending work, which makes the other thread unpark this one when it is done.
+            // sleep again. The other thread does not know of this second sleep, and might not wake this thread. Calling
+            // wake() makes the other thread unpark this one when it is done.
             wake();
             LockSupport.parkNanos(this, nanos);
         }

@@ -10,8 +10,8 @@ import dev.coracle.node.transport.ByteBudget;
  */
 public final class SharedLimits {
     /**
-     * The largest heap size from which the shared limits are computed. At this size, one node's share (a quarter of
-     * each limit) equals the default limit of a standalone node.
+     * The heap size beyond which the shared limits stop growing. At this size, one node's share (a quarter of each
+     * limit) equals the default limit of a standalone node.
      */
     private static final long MAX_HEAP_BYTES = 4L << 30;
 
@@ -35,8 +35,8 @@ public final class SharedLimits {
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),
-                // The budget for uncommitted entries is as large as the one for unfinished requests. Requests therefore
-                // usually time out before this budget is used up.
+                // The budget for uncommitted entries. It equals the budget for unfinished requests, so requests usually
+                // time out before it is used up.
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 32),
                 new ByteBudget(heap / 16),

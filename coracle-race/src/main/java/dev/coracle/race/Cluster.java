@@ -8,8 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes of one implementation under test in one round. Either one process runs everything, or each node and the
- * client has its own. Every method throws a {@link TrialException} if a process has failed or times out.
+ * The processes of one benchmarked implementation in one round. Either one process runs all nodes and the client, or
+ * each of them runs in a separate process. Every method throws a {@link TrialException} if a process has failed or
+ * times out.
  */
 public final class Cluster implements AutoCloseable {
     /**

@@ -9,7 +9,9 @@ import java.util.Locale;
  * @param amount the number of requests in flight, or the requests per second, depending on {@code arrival}
  */
 public record Load(Arrival arrival, int amount) {
-    /** The maximum number of requests in flight, which every system under test accepts with its default settings. */
+    /**
+     * The maximum number of requests in flight. Every system under test accepts this many with its default settings.
+     */
     public static final int MOST_IN_FLIGHT = 4_096;
 
     /** The rule that determines when the next request is sent. */

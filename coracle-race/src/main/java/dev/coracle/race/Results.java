@@ -57,7 +57,7 @@ final class Results {
         return samples.getOrDefault(cell, Map.of());
     }
 
-    /** Notes how often a contestant changed its leader under load in a round. */
+    /** Records how often a system under test changed its leader while under load in one round. */
     void addLeaderChanges(Contestant contestant, int changes) {
         leaderChanges.merge(contestant, changes, Integer::sum);
     }

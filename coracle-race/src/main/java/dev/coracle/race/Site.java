@@ -42,7 +42,7 @@ public record Site(List<Integer> ports, Path folder, Path memory, Timeouts timeo
         return address(node, 0);
     }
 
-    /** Returns a node's address with the 0-based index {@code which}. */
+    /** Returns a node's address with one of its ports. {@code which} selects the port, starting at 0. */
     public String address(int node, int which) {
         return HOST + ":" + port(node, which);
     }

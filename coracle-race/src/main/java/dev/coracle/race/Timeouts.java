@@ -9,8 +9,8 @@ public enum Timeouts {
     /** Gives every implementation the election timeout {@link #ELECTION}. Used when the leader is killed. */
     EQUAL,
     /**
-     * Long timeouts, for processes that are suspended between measurements. If an implementation would lose its leader
-     * during a suspension, its timeouts are set to {@link #PAUSE}.
+     * Long timeouts, for processes that are suspended between measurements. Implementations that would elect a new
+     * leader because of a suspension get timeouts of {@link #PAUSE}.
      */
     LONG;
 

@@ -42,7 +42,7 @@ final class WarmUp {
                 .toList();
     }
 
-    /** Records the duration of another load on the system, which also counts as warm-up. */
+    /** Adds the duration of a measurement to the system's warm-up time, since its load also warms the system up. */
     void add(Duration time) {
         loaded = loaded.plus(time);
     }

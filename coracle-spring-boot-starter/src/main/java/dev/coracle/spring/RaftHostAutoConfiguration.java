@@ -135,7 +135,7 @@ public class RaftHostAutoConfiguration {
         private static final String SUBJECT = "the replica of the state machine";
 
         @Bean
-        @SuppressWarnings("unchecked") // The Codecs class checks the state machine's types.
+        @SuppressWarnings("unchecked") // Codecs checks the type arguments at run time.
         MachineGroup coracleMachineGroup(
                 StateMachine<?, ?> machine, RaftProperties properties, ConfigurableListableBeanFactory beans) {
             try {

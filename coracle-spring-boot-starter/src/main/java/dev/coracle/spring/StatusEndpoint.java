@@ -17,11 +17,11 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestHeader;
 
 /**
- * Serves the status pages as the Actuator endpoint {@code coracle}, for Spring MVC and WebFlux. The store's page is
- * under {@code /store}, and also at the root if the application has no member of its own. The class is not final, so
- * that aspects can proxy it.
+ * Serves the status pages as the Actuator endpoint {@code coracle}, for Spring MVC and WebFlux. The key-value store's
+ * page is under {@code /store}. If the application runs no other Raft member, that page is also the endpoint's root
+ * page. The class is not final, so that aspects can proxy it.
  */
-@SuppressWarnings("removal") // A WebEndpoint could not read headers for the CSRF check.
+@SuppressWarnings("removal") // The replacement, WebEndpoint, cannot read the headers for the CSRF check.
 @RestControllerEndpoint(id = "coracle")
 class StatusEndpoint {
     private static final String STORE = "/{store:store}";

@@ -13,8 +13,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /**
- * Auto-configuration that provides the store's locks to Spring Integration and ShedLock, unless the application defines
- * its own lock beans for them.
+ * Auto-configuration that makes Spring Integration and ShedLock use the locks of Coracle's store, unless the
+ * application defines its own {@code LockRegistry} or {@code LockProvider} bean.
  */
 @AutoConfiguration(after = StoreAutoConfiguration.class)
 @ConditionalOnClass(Store.class)

@@ -26,8 +26,9 @@ record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, En
     private static final String FOR_HOST = "the starter runs no host; set coracle.host.enabled";
 
     /**
-     * The bean types through which an application configures or uses Coracle directly. The dependencies of such a bean
-     * are not reported as unused, because the application presumably passes them to Coracle in its own code.
+     * The bean types through which an application configures or uses Coracle directly. A bean that is injected into a
+     * bean of these types is not reported as unused, because the application presumably passes it to Coracle in its own
+     * code.
      */
     private static final List<Class<?>> USERS = List.of(
             Raft.class,
@@ -108,9 +109,9 @@ record UnusedBeans(StartedParts parts, ConfigurableListableBeanFactory beans, En
     }
 
     /**
-     * Returns whether the named bean, a codec or a {@code CommandVersions}, may be in use for the application's
-     * commands or results. Always returns true if the application has a Coracle client. A client's command and result
-     * types are known only where the client is injected, so any such bean might be needed.
+     * Returns whether the named codec or {@code CommandVersions} bean may be used for the application's commands or
+     * results. Always returns true if the application has a Coracle client, because this class cannot find out which
+     * command and result types a client uses.
      */
     private boolean fitsCommands(String name) {
         return parts.client() || (parts.machine() && new Codecs(beans, machine()).takes(name));

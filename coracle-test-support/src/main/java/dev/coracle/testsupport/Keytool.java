@@ -24,7 +24,10 @@ public final class Keytool {
         return store;
     }
 
-    /** Runs a command that prints little, and fails with its output unless it succeeds. */
+    /**
+     * Runs keytool with the given arguments, which must cause little output. If keytool fails, throws an exception with
+     * that output.
+     */
     public static void run(Path store, String password, String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());

@@ -99,8 +99,8 @@ final class EntryHead {
     }
 
     /**
-     * Reads the varint value or length of the field with the given tag. Returns -1 if another field comes next, or the
-     * value exceeds 63 bits.
+     * Reads the varint that follows the given tag, which is the field's value or length. Returns -1 if the next field
+     * has another tag, or if the varint exceeds 63 bits.
      */
     private long field(int tag) {
         if (end - at < 2 || bytes[at] != tag) {

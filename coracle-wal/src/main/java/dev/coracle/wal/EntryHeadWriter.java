@@ -62,7 +62,7 @@ final class EntryHeadWriter {
         return at + firstBytes + indexBytes + 1 + Varints.shortSize(data.length);
     }
 
-    @SuppressWarnings("EnumOrdinal") // The wire format uses the EntryType's ordinal.
+    @SuppressWarnings("EnumOrdinal") // An entry type is encoded as its ordinal.
     private void takeTerm(Entry entry) {
         term = entry.term();
         type = entry.type();
@@ -87,7 +87,7 @@ final class EntryHeadWriter {
     }
 
     /** Writes the header of any entry byte by byte, and returns the end offset. */
-    @SuppressWarnings("EnumOrdinal") // The wire format uses the EntryType's ordinal.
+    @SuppressWarnings("EnumOrdinal") // An entry type is encoded as its ordinal.
     static int putLong(byte[] target, int offset, Entry entry) {
         byte @Nullable [] data = entry.data();
         int at = offset;

@@ -96,8 +96,8 @@ final class EntryIndex {
 
     private volatile View view = new View(new Places(FIRST_CAPACITY), 0, null, 0);
 
-    // The next five fields hold the file positions of two entries: the newest entry, and the newest entry whose
-    // position is stored in this index. Both entries are always in the same segment. Only the writing thread uses these
+    // The next five fields hold the file positions of two entries: the newest entry in the log, and the newest entry
+    // that this sparse index contains. Both entries are always in the same segment. Only the writing thread uses these
     // fields.
     private @Nullable Segment segment;
     private long segmentPosition;
@@ -111,7 +111,7 @@ final class EntryIndex {
      *
      * @param checksum the running checksum of all data before the entry
      */
-    @SuppressWarnings("ReferenceEquality") // Identity is enough, since it only selects a fast path.
+    @SuppressWarnings("ReferenceEquality") // Comparing segments with == only selects a fast path.
     void add(long index, Segment where, long offset, int checksum) {
         if (where == segment && index > placeIndex && offset - placeOffset < SPACING_BYTES) {
             lastOffset = offset;
@@ -260,7 +260,10 @@ final class EntryIndex {
         private final long maxSize;
         private final List<Entry> found = new ArrayList<>();
 
-        /** The entries scanned since the last indexed position, without those that were overwritten. */
+        /**
+         * The entries read since the scan passed a position that the index stores. Entries that a later record has
+         * overwritten are removed.
+         */
         private final List<Entry> current = new ArrayList<>();
 
         private long next;
@@ -277,7 +280,10 @@ final class EntryIndex {
             return full || next >= high;
         }
 
-        /** Adds the entry in the current record, and copies its data only if it is in the requested range. */
+        /**
+         * Processes the entry in the reader's current record. Drops the entries that it overwrites, and keeps it if its
+         * index was requested.
+         */
         void add(SegmentReader reader) throws CodecException {
             long index = reader.entryHead().index();
             while (!current.isEmpty() && current.get(current.size() - 1).index() >= index) {

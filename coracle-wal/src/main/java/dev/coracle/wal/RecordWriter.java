@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * Appends records to a segment file without allocating. Records are assembled in a small array (the chunk), and are
  * then copied to a direct buffer for the write. Data that is larger than the chunk is copied straight to the buffer.
  *
- * <p>A record's checksum precedes its data, and is a varint whose length is unknown until the data has been processed.
- * The writer reserves five bytes for it, and moves the data in the 1 case in 16 where it is shorter. The checksum is
- * computed from the source arrays rather than from the copy, to avoid store-forwarding stalls.
+ * <p>A record's checksum precedes its data. It is a varint, so its length is unknown until the data has been processed.
+ * The writer reserves five bytes for the checksum. One checksum in 16 is shorter, and the data is then moved to close
+ * the gap. The checksum is computed from the source arrays rather than from the copy, because reading bytes that were
+ * just written can stall the CPU.
  */
 final class RecordWriter {
     /**

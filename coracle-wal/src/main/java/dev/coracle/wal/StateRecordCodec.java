@@ -9,9 +9,9 @@ import dev.coracle.raft.HardState;
 import java.io.IOException;
 
 /**
- * The codec for the data of a hard state record in the write-ahead log. It is deliberately strict, and rejects unknown
- * fields and term 0. The checksum does not cover a record's type, so a corrupt type could otherwise make a log entry
- * pass as a hard state.
+ * The codec for the data of a hard state record in the write-ahead log. The checksum does not cover a record's type, so
+ * a log entry with a corrupt type could be read as a hard state. To detect that, this codec rejects unknown fields and
+ * term 0.
  */
 final class StateRecordCodec extends Codec<HardState> {
     static final StateRecordCodec INSTANCE = new StateRecordCodec();

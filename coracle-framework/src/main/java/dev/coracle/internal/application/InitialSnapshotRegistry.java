@@ -29,7 +29,7 @@ final class InitialSnapshotRegistry {
         }
 
         @Override
-        @SuppressWarnings("ReferenceEquality") // Instances that are equal must still have separate entries.
+        @SuppressWarnings("ReferenceEquality") // Compares state machines by identity.
         public boolean equals(@Nullable Object other) {
             return this == other || (other instanceof Key that && get() != null && get() == that.get());
         }

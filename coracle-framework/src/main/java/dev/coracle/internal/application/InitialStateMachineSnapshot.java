@@ -100,7 +100,8 @@ final class InitialStateMachineSnapshot {
 
     private synchronized void use(StateMachine<?, ?> machine, boolean hasSnapshot) throws StartException {
         if (users.get() > 0) {
-            // Warn rather than fail, because sharing is safe if the state machine is stateless.
+            // Two members share this state machine. Only warn, because sharing is safe if the state machine is
+            // stateless.
             LOG.warn(
                     "state machine: another member of this process uses {}, too; each member needs one of its own",
                     machine.getClass().getName());
@@ -171,7 +172,8 @@ final class InitialStateMachineSnapshot {
      * Records that a member was closed while a call to the state machine was hanging. No other member can use the state
      * machine while {@code stillHangs} returns true. Must be called before {@link #end}.
      *
-     * @param stillHangs must not reference the state machine, which could otherwise never be garbage collected
+     * @param stillHangs tells whether the call is still hanging. It must not reference the state machine, because that
+     *     would prevent the state machine from being garbage collected
      */
     void abandon(BooleanSupplier stillHangs) {
         abandoned.add(stillHangs);

@@ -50,10 +50,9 @@ public final class ConsistentBackup {
     private static final int MAX_PAUSES_IF_CHANGED = 11;
 
     /**
-     * The factor from which a backup computes its minimum barrier number: the minimum is this value times the number of
-     * deleted groups. The barrier number identifies the point at which a backup ends in every group's log. With this
-     * minimum, a new backup uses a higher number than any backup taken before a deletion, even if a host cannot report
-     * the numbers already used.
+     * The step by which each deleted group raises the minimum barrier number. A barrier number identifies the point at
+     * which a backup ends in every group's log, and a new backup needs a higher number than earlier backups. The
+     * minimum ensures this after a deletion, even if a host cannot report the numbers already used.
      */
     private static final long MARKS_PER_DELETION = 1 << 20;
 
@@ -142,9 +141,9 @@ public final class ConsistentBackup {
                 if (maybeOpen(missing) && (selection.isSingle() || maybeMark())) {
                     return head;
                 }
-                // Ask the hosts to delay changes to the catalogue of groups, so that the backup can finish. Do this
-                // when only a few groups still lack a snapshot, or when a round has failed to halve the number of such
-                // groups.
+                // Groups that keep being created or deleted could prevent the backup from finishing. So ask the hosts
+                // to delay such changes once only a few groups lack a snapshot, or once a round has failed to halve the
+                // number of groups that lack one.
                 holding |= missing.size() <= SNAPSHOTS_AT_ONCE || missing.size() > lastMissing / 2;
                 lastMissing = missing.size();
                 renewHold();
@@ -176,14 +175,15 @@ public final class ConsistentBackup {
     }
 
     /**
-     * Takes a snapshot of each of the given groups. Returns false, after a backoff, if a group is not running and
-     * another round is needed.
+     * Takes a snapshot of each of the given groups. If a group is not running, waits briefly and returns false, and the
+     * caller must try again.
      */
     private boolean maybeOpen(List<GroupMetadata> rows) throws IOException {
         for (int from = 0; from < rows.size(); from += SNAPSHOTS_AT_ONCE) {
             if (!parts.maybeOpen(rows.subList(from, Math.min(rows.size(), from + SNAPSHOTS_AT_ONCE)))) {
-                // Some snapshots could not be taken. Continue if a catalogue change, such as a deleted group, explains
-                // that. If each deletion restarted the loop, a backup of many groups might never finish.
+                // Some snapshots could not be taken. If the cause is a catalogue change, such as a deleted group,
+                // continue with the remaining groups. Starting over after each deletion could keep a backup of many
+                // groups from ever finishing.
                 parts.requireExplained(hosts.readCatalogue());
             }
             renewHold();
@@ -203,10 +203,9 @@ public final class ConsistentBackup {
     }
 
     /**
-     * Chooses the point in each group's log at which the backup ends. To do so, it advances all groups to a new barrier
-     * number, and each log ends where its group reached that number. Returns whether the groups are consistent with
-     * each other at these points. Groups that use no effects (events, messages and timers) need no barrier, because
-     * they exchange no messages.
+     * Chooses the point in each group's log at which the backup ends, and returns whether these points are consistent
+     * with each other. This method assigns all groups a new backup number (the barrier), and each log ends where its
+     * group adopted that number. Groups that use no events, messages or timers need no barrier.
      */
     private boolean maybeMark() throws IOException {
         long deleted = catalogue.deleted();

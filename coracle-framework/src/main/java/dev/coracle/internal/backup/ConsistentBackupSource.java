@@ -22,10 +22,9 @@ import java.util.function.Supplier;
  * The components of one replica that a {@link ConsistentBackup} uses to read the replica's snapshot and later log
  * entries. Thread-safe.
  *
- * @param required supplies the minimum version that the cluster of hosts requires. The group's own log may not record
- *     this version
- * @param releaseFiles allows the replica's files to be deleted, and must be called exactly once. Until then the files
- *     are kept, even if the replica is moved or deleted
+ * @param required supplies the minimum version that all hosts must run. The group's own log may not record this version
+ * @param releaseFiles must be run exactly once, when the backup no longer needs the replica's files. Until then the
+ *     files are kept, even if the replica is moved or deleted
  */
 public record ConsistentBackupSource(
         BackupSource snapshots,

@@ -20,8 +20,8 @@ public record GroupCatalogueResponse(GroupCatalogueState catalogue, boolean need
     private static final byte NEEDS_CUT = (byte) 0x80;
 
     /**
-     * Encodes a request for the catalogue: the remaining timeout, followed by a flag that distinguishes this client
-     * from older ones, which send only the timeout.
+     * Encodes a request for the catalogue of groups. The request consists of the remaining timeout and a flag. Older
+     * clients omit the flag, which is how a host recognizes them.
      */
     public static byte[] request(long leftNanos) {
         return new ByteWriter().int64(leftNanos).bool(true).toByteArray();

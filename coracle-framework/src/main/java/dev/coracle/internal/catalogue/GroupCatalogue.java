@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 
 /**
  * The state machine of the root group, which is the Raft group that manages a cluster of hosts. It records which groups
- * exist and which hosts have their replicas. For groups that run on every voting host, it updates the replicas itself
- * when the voters change. Other groups are placed by commands. The result of a command is {@link #ACCEPTED}, or the
- * reason why the command was refused.
+ * exist, and on which hosts their replicas are placed. If a group runs on every voting host, its placement follows the
+ * root group's voters automatically. The placement of other groups is changed by commands. The result of a command is
+ * {@link #ACCEPTED}, or the reason why the command was refused.
  */
 public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand, String> {
     public static final String ACCEPTED = "";
@@ -146,8 +146,8 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
             refusal = "no voter has an id of at most " + ReplicaMetadata.MAX_HOST_ID
                     + ", which a host needs to run groups";
         } else if (refusal == null && areOnVoters(layouts) && hasRoom(next)) {
-            // Create the groups only if the planned placement of their replicas is still valid. If it is not, no group
-            // is created, and the host later submits its declaration again.
+            // The planned placement of the replicas is still valid, so create the groups. With an outdated placement,
+            // no group is created, and the host that declared the groups tries again later.
             publish(next);
         }
         return refusal == null ? ACCEPTED : refusal;
@@ -202,9 +202,9 @@ public final class GroupCatalogue implements StateMachine<GroupCatalogueCommand,
     }
 
     /**
-     * Returns whether a command that restores or recovers groups can still be applied to the current catalogue. The
-     * command must contain exactly one {@link GroupRestorePlan} for each group that it creates. Its remaining plans
-     * must refer to existing groups.
+     * Returns whether a command that restores or recovers groups is still valid for the current catalogue. The command
+     * must contain exactly one {@link GroupRestorePlan} for each group that it creates. Every other plan in the command
+     * must refer to an existing group.
      */
     private boolean fits(Found command) {
         Set<String> added = new HashSet<>();

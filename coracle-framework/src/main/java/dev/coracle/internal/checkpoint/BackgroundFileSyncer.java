@@ -29,7 +29,7 @@ final class BackgroundFileSyncer {
      */
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    /** The number of files that are complete and may be synced. */
+    /** The number of files that have been received completely, and may be synced. */
     private volatile int complete;
 
     /**

@@ -134,8 +134,9 @@ final class DiskSnapshotInProgress implements StateMachineSnapshotter.PinnedFile
                     working.warnOfCopies("neverChanges is false for " + name);
                 }
             } else if (neverChanges && working.has(name)) {
-                // Warn about the copy only if the working directory still has this file. If not, the file was probably
-                // a hard link whose original the storage engine has just deleted.
+                // The checkpoint has a copy of an immutable file instead of a hard link. There is no warning if the
+                // working directory has lost the file: it was then probably linked, and the storage engine has just
+                // deleted the original.
                 working.warnOfCopies("the checkpoint has a copy of " + name);
             }
         }

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends an operator's requests that manage groups and the placement of their replicas. Requests go to the root group's
- * leader if there is one, because that host plans the placement.
+ * Sends an operator's requests for managing groups and the placement of their replicas. Requests go to the host that
+ * leads the cluster (the root group's leader) if there is one, because that host plans the placement.
  */
 public record PlacementClient(MemberAdminClient calls) {
     public CompletableFuture<PlacementStatus> status() {
@@ -68,8 +68,8 @@ public record PlacementClient(MemberAdminClient calls) {
     }
 
     /**
-     * Appends a timeout to a request. The timeout is 90% of the client's, so that the host can respond with a specific
-     * error first.
+     * Appends a timeout to a request. It is 90% of the client's own timeout, so that the host can report a specific
+     * error before the client gives up.
      */
     ByteWriter timed(ByteWriter request) {
         return request.int64(calls.timeout().toNanos() / 10 * 9);
@@ -98,8 +98,8 @@ public record PlacementClient(MemberAdminClient calls) {
     }
 
     /**
-     * Converts a call's error to an {@link IOException}, whose message explains the problem if the host's version does
-     * not support the call.
+     * Returns a future like {@code call}, but failures are converted to {@link IOException}s. If the host is too old to
+     * support the call, the exception's message says so.
      */
     static <T> CompletableFuture<T> explained(CallKind kind, String address, CompletableFuture<T> call) {
         return call.exceptionallyCompose(error -> CompletableFuture.failedFuture(

@@ -75,8 +75,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     private boolean checking;
 
     /**
-     * A query that is running on the applier thread. If it is refused for hanging, its {@code reply} ignores any later
-     * result.
+     * A query that is running on the applier thread. If {@code reply} has been failed because the query hangs, a later
+     * result is ignored.
      */
     private record Running(byte[] query, long sinceNanos, Reply<?> reply) {}
 
@@ -134,10 +134,10 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     /**
-     * Returns the fingerprint (a hash) of the query that is running in the state machine, or 0 if there is none. On the
-     * leader, the result is also 0 until the query has run long enough to be considered slow. The result is sent to
-     * clients in {@link MemberList#slowQuery}. A caller that also needs the leader's ID must read it before calling
-     * this method, to avoid a race with a starting query.
+     * Returns the fingerprint (a hash) of the query that is running in the state machine, or 0 if there is none. The
+     * leader also returns 0 until the query has run long enough to be considered slow. The result is sent to clients in
+     * {@link MemberList#slowQuery}. A caller that also reports the leader's ID must read that ID first, or it could
+     * miss a query that starts in between.
      */
     public long slowQuery() {
         Running query = running;
@@ -147,8 +147,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
     }
 
     /**
-     * Called when the member loses leadership or stops. If a query is running in the state machine, schedules a task
-     * that fails the query once it has run long enough to be considered hanging.
+     * Called when the member loses leadership or stops. If a query is running in the state machine, schedules a timer
+     * that fails the query if it is still running after the hang timeout.
      */
     public void onLeadershipLost() {
         Running query = running;
@@ -220,8 +220,8 @@ public final class QueryRunner<C, R extends @Nullable Object> {
         } else if (cause instanceof DecidingStateMachine.DeferredQueryException) {
             reply.failed(ReplyCallbackFactory.failure(Failure.Kind.NO_LEADER, String.valueOf(cause.getMessage())));
         } else if (isOver) {
-            // The deadline has passed or the member has stopped, which is probably why the state machine failed the
-            // query. So report a timeout or shutdown, not a refusal.
+            // The state machine probably failed the query because the deadline has passed or the member has stopped. So
+            // report a timeout or shutdown, not a refusal.
             reply.failed(notAnswered());
         } else {
             reply.failed(ReplyCallbackFactory.failure(

@@ -19,10 +19,10 @@ public final class SessionSequenceWindow {
     private long nextSequence;
 
     /**
-     * For a resumed session, the bound from which all sequence numbers are known to be unused by the session's previous
-     * client. The bound is unknown at first. A successful command reveals it: the cluster returns a result only if the
-     * command's number is within one window of the highest number used, so no number more than one window higher can
-     * have been used.
+     * The lowest sequence number that the previous client of a resumed session certainly has not used, along with all
+     * higher numbers. It is unknown until a command succeeds. The cluster answers a command only if its number is
+     * within one window of the highest number used. So after a success, all numbers more than one window higher are
+     * unused.
      */
     private long firstUnused;
 

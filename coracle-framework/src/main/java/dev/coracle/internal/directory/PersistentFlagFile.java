@@ -28,7 +28,7 @@ final class PersistentFlagFile {
         this.name = name;
     }
 
-    /** Loads this marker's value from a file name, if the file belongs to this marker. */
+    /** Loads this flag's value from the given file name. Does nothing if that is not the name of this flag's file. */
     void recognize(String fileName) {
         if (fileName.equals(name)) {
             value = "";

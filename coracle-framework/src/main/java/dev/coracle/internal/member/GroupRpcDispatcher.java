@@ -162,8 +162,7 @@ public final class GroupRpcDispatcher {
 
     private void snapshot(long deadlineNanos, Responder responder) {
         snapshots.take(deadlineNanos, orRefusal(responder, snapshot -> {
-            // Append "true", so that the caller can tell this response from an older version's response, which ends
-            // after the index.
+            // Older versions respond with the index only. The extra "true" tells the caller that this member is newer.
             responder.answer(new ByteWriter().int64(snapshot.index()).bool(true).toByteArray());
         }));
     }

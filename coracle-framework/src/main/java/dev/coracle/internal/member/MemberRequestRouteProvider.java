@@ -12,8 +12,8 @@ import dev.coracle.internal.status.MemberEventCounters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the code that tracks an application's requests access to a member: its route to the leader, its callback
- * dispatcher and its failure counters.
+ * Provides the parts of a member that the application's requests need: the route to the leader, the callback dispatcher
+ * and the failure counters.
  */
 record MemberRequestRouteProvider(
         LeaderRequestRouter route,

@@ -62,7 +62,7 @@ public final class OutboxAndTimerAssembler implements AutoCloseable {
     final ClockSkewMonitor clocks;
     final ChecksumMismatchResolver changes;
 
-    /** The loop that runs calls on the leader, or null unless the state machine is a {@link DecidingStateMachine}. */
+    /** Runs a {@link DecidingStateMachine} on the leader. Null for any other kind of state machine. */
     private final @Nullable LeaderCallBatchProcessor<?, ?> decisions;
 
     private final Supplier<String> schemaProblem;
@@ -189,8 +189,8 @@ public final class OutboxAndTimerAssembler implements AutoCloseable {
             if (decisions == null) {
                 pacer.onGrowth(growthBytes);
             } else {
-                // Notify the runner of the DecidingStateMachine, and do not throttle commands. Such a state machine
-                // already limits its commands to the free memory. Throttling would also slow down incoming messages.
+                // A DecidingStateMachine limits its own commands to the free memory, so only notify it of the change.
+                // Throttling its commands is unnecessary, and would also slow down incoming messages.
                 decisions.onChange();
             }
             limits.account();
@@ -216,7 +216,7 @@ public final class OutboxAndTimerAssembler implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("unchecked") // The runner was created for the same command and result types.
+    @SuppressWarnings("unchecked") // The field was created with the same C and R.
     <C, R extends @Nullable Object> @Nullable LeaderCallBatchProcessor<C, R> decisions() {
         return (LeaderCallBatchProcessor<C, R>) decisions;
     }

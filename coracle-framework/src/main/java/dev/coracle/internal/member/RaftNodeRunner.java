@@ -110,7 +110,7 @@ final class RaftNodeRunner {
         agents = threads.run(started, config, clock, lifecycle::fail);
     }
 
-    @SuppressWarnings("ReferenceEquality") // Checks that the failed command threw this very exception.
+    @SuppressWarnings("ReferenceEquality") // Exceptions are compared by identity on purpose.
     private void onFailure(Throwable cause) {
         if (cause instanceof RestoreException
                 && cause.getCause() instanceof OutboxAndTimerStateHandler.MismatchException mismatch) {
@@ -205,8 +205,8 @@ final class RaftNodeRunner {
     }
 
     /**
-     * Releases the state machine and its files for use by another member, as soon as no thread hangs in the state
-     * machine.
+     * Releases the state machine and its files for use by another member. If a thread still hangs in the state machine,
+     * the release is delayed until that thread returns.
      */
     synchronized void releaseMachine() {
         if (usesMachine) {

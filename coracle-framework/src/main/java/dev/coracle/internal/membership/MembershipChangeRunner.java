@@ -42,8 +42,8 @@ public final class MembershipChangeRunner {
     private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * The timeout for checking whether a majority of the new voters can be formed without the nodes that are being
-     * added. The timeout is short because raftify allows only two seconds for a whole membership change.
+     * The timeout for checking whether the existing members alone form a majority of the new voters. The timeout is
+     * short because raftify allows only two seconds for a whole membership change.
      */
     private static final long QUICK_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -60,7 +60,7 @@ public final class MembershipChangeRunner {
             ConfChangeTransition transition,
             NewVoterQuorumCheck.Need need,
             List<Long> unawaited) {
-        /** Returns the goal for an operator's change that records no new addresses. */
+        /** Returns a goal that makes the given membership changes, and stores no new addresses. */
         static Goal of(List<ConfChangeSingle> changes) {
             return new Goal(changes, Map.of(), ConfChangeTransition.AUTO, NewVoterQuorumCheck.Need.MAJORITY, List.of());
         }
@@ -293,10 +293,9 @@ public final class MembershipChangeRunner {
                 .awaitRelease(local, ids, deadlineNanos, ReplyCallbackFactory.of(released -> next.run(), failure -> {
                     if (failure.kind() == Failure.Kind.REFUSED_CONFIG
                             && goal.changes().size() == 1) {
-                        // While this change was waiting, another request promoted the demoted member again. Report a
-                        // definite
-                        // failure. If the outcome were reported as unknown, the sender would retry and undo that
-                        // promotion.
+                        // While this change was waiting to remove a member that it had demoted, another request
+                        // promoted that member again. Report a definite failure. After an unknown outcome, the sender
+                        // would retry and undo the promotion.
                         reply.failed(failure);
                     } else {
                         fail(failure);

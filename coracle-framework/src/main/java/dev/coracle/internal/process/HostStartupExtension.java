@@ -39,8 +39,8 @@ public interface HostStartupExtension {
     }
 
     /**
-     * Creates the components that the additional groups need. Called after the root group's components have been
-     * created, and before the process starts listening on its port.
+     * Creates the components that a host needs to run groups besides the root group. Called after the root group's
+     * components have been created, and before the process starts listening on its port.
      */
     default void assemble(
             GroupMemberAssembler<?, ?, ?> root,
@@ -66,8 +66,8 @@ public interface HostStartupExtension {
     }
 
     /**
-     * Stops the other groups and waits for them. Called after the root group's node has stopped, while the port is
-     * still open.
+     * Stops all groups except the root group, and waits for them to stop. Called after the root group's node has
+     * stopped, while the port is still open.
      */
     default void stopGroups() {}
 

@@ -14,8 +14,8 @@ public final class BinaryValueReader {
     private int depth;
 
     /**
-     * Whether the next record is the last value that the caller needs. If so, the record may have extra components that
-     * the reader does not know, because the remaining input can simply be ignored.
+     * Whether the input after the next Java record may be ignored. If so, that record may end with extra components
+     * that this reader does not know.
      */
     boolean mayIgnoreRest;
 

@@ -22,9 +22,10 @@ final class ContainerEncoding<C> extends TypeEncoding.Reference {
     /**
      * Creates an encoding from the functions that convert a container to and from its elements.
      *
-     * @param elements copies the elements to an array, so that other threads cannot change their number
-     * @param collector builds a container from a list, which it may keep
-     * @param sorted whether to sort the elements, because equal containers may iterate in different orders
+     * @param elements copies a container's elements to an array, whose length cannot change during encoding
+     * @param collector builds a container from a list; the container may keep a reference to the list
+     * @param sorted whether to sort the elements, so that equal containers are encoded identically whatever their
+     *     iteration order
      */
     ContainerEncoding(
             Function<C, @Nullable Object[]> elements,

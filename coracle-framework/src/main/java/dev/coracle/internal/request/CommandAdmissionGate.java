@@ -15,12 +15,12 @@ public interface CommandAdmissionGate {
     }
 
     /**
-     * Admits or refuses a command. If the command is admitted, it is passed to {@code propose} together with its
-     * callback. Otherwise {@code reply} fails, and the failure says that the command was not applied.
+     * Admits or refuses a command. An admitted command is passed to {@code propose}, along with a callback for its
+     * result. For a refused command, {@code reply} fails with a failure that says that the command was not applied.
      *
-     * @param data the encoded command, including its envelope
-     * @param needed the command's requirements. The caller has already ensured that the cluster runs the required
-     *     version
+     * @param data the log entry's data: the encoded command with its header
+     * @param needed the conditions for appending the command. The caller has already ensured that the cluster runs the
+     *     required version
      */
     void pass(
             byte[] data,

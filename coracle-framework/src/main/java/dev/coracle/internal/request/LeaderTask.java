@@ -45,8 +45,7 @@ public interface LeaderTask<T extends @Nullable Object> {
     }
 
     /**
-     * Returns whether the given response from a member says that the member's state machine is busy running this task
-     * as a slow query.
+     * Returns whether a member's status says that its state machine is busy with this task, which is then a slow query.
      */
     default boolean isSlowAt(MemberList member) {
         return false;

@@ -5,7 +5,7 @@ import dev.coracle.internal.rpc.RpcClientUtils;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Sends tasks to other processes. */
+/** Sends {@code LeaderTask}s to other processes. */
 public final class LeaderTaskSender {
     private LeaderTaskSender() {}
 

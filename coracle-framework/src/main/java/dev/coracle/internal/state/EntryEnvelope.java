@@ -24,8 +24,8 @@ public sealed interface EntryEnvelope {
     int IN_SESSION = 3;
 
     /**
-     * The first byte of an entry that concerns effects (events, messages and timers) or idempotency keys. After a group
-     * has applied such an entry, its members must have at least the version {@link OfEffects#needed}.
+     * The first byte of an entry that concerns effects (events, messages and timers) or idempotency keys. Applying such
+     * an entry raises the minimum version of the group's members to {@link OfEffects#needed}.
      */
     int EFFECTS = 4;
 
@@ -135,12 +135,21 @@ public sealed interface EntryEnvelope {
         }
     }
 
-    /** An entry of kind {@link #EFFECTS}, whose contents the {@link OutboxAndTimerStateHandler} decodes. */
+    /**
+     * An entry that concerns events, messages, timers or idempotency keys. The {@link OutboxAndTimerStateHandler}
+     * decodes its contents.
+     */
     record OfEffects(CompatibilityVersion needed) implements EntryEnvelope {
-        /** The lowest type code of the effect entries that require {@link CompatibilityVersion#RECORDED_EFFECTS}. */
+        /**
+         * Entries with this type code or a higher one require at least the version
+         * {@link CompatibilityVersion#RECORDED_EFFECTS}.
+         */
         private static final int FIRST_RECORDED_TYPE = 11;
 
-        /** The first entry type that requires {@link CompatibilityVersion#NORMALIZED_EFFECTS}. */
+        /**
+         * Entries with this type code or a higher one require the version
+         * {@link CompatibilityVersion#NORMALIZED_EFFECTS}.
+         */
         private static final int FIRST_NORMALIZED_TYPE = 17;
 
         static OfEffects ofType(int type) {
@@ -167,9 +176,9 @@ public sealed interface EntryEnvelope {
     }
 
     /**
-     * An entry that raises the minimum version that every member must run. It has two encodings. From format level 5
-     * on, it is framework command type 6, which has a separate flag for disk-based state machines. For lower levels it
-     * is type 5, which lacks that flag.
+     * An entry that raises the minimum version that every member must run. If the required data format version (format
+     * level) is at least 5, the entry has type code 6, and contains a flag for disk-based state machines. For lower
+     * format levels, it has type code 5 and no such flag.
      */
     record RequireVersion(CompatibilityVersion version) implements EntryEnvelope {
         public byte[] encode() {

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.BiFunction;
 
 /**
- * Encodes and decodes the response to {@code CallKind.PLACEMENT}. Later versions may append fields to each list
- * element, and at the end.
+ * Encodes and decodes the response to {@code CallKind.PLACEMENT}. Later versions may append fields to each list element
+ * and to the whole response.
  */
 public final class PlacementStatusCodec {
     private interface Reader<T> {

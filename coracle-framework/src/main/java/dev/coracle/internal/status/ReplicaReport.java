@@ -19,7 +19,7 @@ public record ReplicaReport(
         GroupStatus status, List<Long> lastVoters, List<Long> silentHosts, long commit, long lastIndex) {
     public static final long UNKNOWN = -1;
 
-    /** Derives a report from the status alone, which is all that older hosts send. */
+    /** Creates a report from a {@code GroupStatus}. Used for older hosts, which send nothing else. */
     static ReplicaReport of(GroupStatus status) {
         long commit = status.state() == GroupStatus.State.RUNNING ? status.commit() : UNKNOWN;
         return new ReplicaReport(status, status.voters(), List.of(), commit, commit);
@@ -40,8 +40,8 @@ public record ReplicaReport(
                 member.vitals().toleratedFailures(),
                 Optional.empty(),
                 member.warnings(),
-                // A host also reports itself as not ready while one of its replicas is not ready. Ignore that reason
-                // here, because each replica has its own report.
+                // A host reports itself as not ready while any of its replicas is not ready. Leave that case out of
+                // this report, because the replica's own report already shows it.
                 WarningClassifier.waitsForReplica(member.unreadyReason()) ? "" : member.unreadyReason());
         return new ReplicaReport(status, voters, member.vitals().silentPeers(), member.commit(), member.lastIndex());
     }

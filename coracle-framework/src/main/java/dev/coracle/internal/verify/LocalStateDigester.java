@@ -122,8 +122,8 @@ public final class LocalStateDigester {
     }
 
     /**
-     * Captures the state and starts to serialize it, in order to test that the application's code for this does not
-     * hang. Called on the applier thread.
+     * Tests that the application's snapshot code does not hang, by capturing the state and starting to serialize it.
+     * Called on the applier thread.
      *
      * @return false if the test was skipped because a snapshot or another verification has already captured the state
      */
@@ -144,10 +144,7 @@ public final class LocalStateDigester {
         return true;
     }
 
-    /**
-     * Returns whether the application's code that captures the state for a snapshot or verification is currently
-     * running.
-     */
+    /** Returns whether the state machine is currently capturing its state for a snapshot or a verification. */
     public boolean isPinning() {
         return permit.isPinning();
     }
@@ -198,8 +195,8 @@ public final class LocalStateDigester {
         }
 
         /**
-         * Prepares this member for the verification's marker entry, by postponing regular snapshots until that entry is
-         * applied. Returns {@code WRITING} if an earlier snapshot is still being written, and otherwise the
+         * Postpones regular snapshots until this member applies the log entry at which the members compare their
+         * states. Returns {@code WRITING} if an earlier snapshot is still being written, and otherwise the
          * verification's current progress.
          */
         StateDigestResponse prepare() {
@@ -209,8 +206,8 @@ public final class LocalStateDigester {
         }
 
         /**
-         * Captures the state machine's state for hashing, and returns true. If that fails, releases the
-         * {@code SnapshotCaptureLock} and returns false.
+         * Captures the state machine's state for hashing, and returns whether that succeeded. On failure, releases the
+         * {@code SnapshotCaptureLock}.
          */
         boolean pin() {
             progress = StateDigestResponse.WRITING;

@@ -3,9 +3,9 @@ package dev.coracle.node.text;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fixed phrases in warnings and error messages that members, status pages and tools search for. Reports carry these
- * facts only as text, and released versions match on it, so the phrases must never change. The rest of a message may
- * change.
+ * Fixed phrases in warnings and error messages. Members, status pages and tools search for these phrases to recognize a
+ * problem, because status reports describe problems only as text. Released versions do so too, so the phrases must
+ * never change. The rest of a message may change.
  */
 public enum Phrase {
     /** Occurs in the warning that a state machine or a disk hangs. */
@@ -21,7 +21,8 @@ public enum Phrase {
     NO_LEADER("it knows no leader"),
 
     /**
-     * Starts the warning of a host whose Raft groups are serving requests although the cluster of hosts has no leader.
+     * The start of a host's warning that the cluster of hosts has no leader, but that the host's groups are still
+     * serving requests.
      */
     GROUPS_SERVE_ALONE("it knows no leader of the hosts, but its groups serve"),
 
@@ -31,19 +32,22 @@ public enum Phrase {
     /** Starts a host's warning about one of its replicas. */
     REPLICA("its replica of "),
 
-    /** Follows the group's name when a host reports a warning of one of its replicas. */
+    /** Separates the group's name from the warning text when a host's status includes a replica's warning. */
     REPLICA_WARNS(" warns: "),
 
-    /** Replaces {@link #HANGS} when a host reports a warning of one of its replicas. */
+    /**
+     * Replaces {@link #HANGS} when a host's status includes a replica's warning, so that the host does not seem to
+     * hang.
+     */
     REPLICA_HANGS(" hangs; "),
 
-    /** Follows the number of replicas whose warnings a host has omitted from its status. */
+    /** Ends a host's warning that says how many further replicas have warnings that are not listed. */
     MORE_REPLICAS_WARN(" more replicas have warnings"),
 
-    /** The problem reported for a host that has not responded to the replica placement planner. */
+    /** The problem text for a host that does not respond to the planner that places replicas on hosts. */
     HOST_SILENT("it does not answer"),
 
-    /** Occurs in the error of a drain that timed out before all the host's replicas had moved. */
+    /** Occurs in the error message if moving all replicas off a host (draining it) has timed out. */
     STILL_DRAINING("have not given up"),
 
     /** Starts the error of a backup that found no running replica of a group. */
@@ -59,12 +63,12 @@ public enum Phrase {
     CALLER_EXPECTS("the caller expects "),
 
     /**
-     * The start of the text that describes a cluster of multi-group hosts. The text appears in the error message for a
-     * caller that expected another kind of cluster.
+     * The start of the description of a cluster of multi-group hosts, in the error message for a caller that expected
+     * another kind of cluster.
      */
     HOST_KIND("a RaftHost"),
 
-    /** Occurs in the error for a placement request to a host that is too old to support it. */
+    /** Occurs in the error message if a host is too old to support a request about replica placement. */
     OLDER_HOST("runs an older Coracle");
 
     private final String words;

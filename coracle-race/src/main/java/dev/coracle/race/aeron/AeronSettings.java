@@ -32,13 +32,13 @@ final class AeronSettings {
             "aeron.archive.connect.timeout",
             "aeron.cluster.leader.heartbeat.timeout");
 
-    /** The properties for the timeouts that Aeron requires to be longer than the liveness timeouts. */
+    /** The system properties of the timeouts that Aeron requires to be longer than the timeouts in {@code LIVENESS}. */
     private static final List<String> BEYOND_LIVENESS =
             List.of("aeron.publication.unblock.timeout", "aeron.cluster.startup.canvass.timeout");
 
     private AeronSettings() {}
 
-    /** Sets the timeouts for this process, before any part of Aeron is made. */
+    /** Sets Aeron's timeouts for this process. Must be called before any Aeron component is created. */
     static void setTimeouts(Site site) {
         // Use a long session timeout, because the client sends no keepalives between measurements.
         set("aeron.cluster.session.timeout", Timeouts.PAUSE.toNanos());
@@ -72,7 +72,7 @@ final class AeronSettings {
                 .mtuLength(MTU_BYTES);
     }
 
-    /** An idle strategy for one thread. */
+    /** Creates an idle strategy. Each thread needs its own instance. */
     static IdleStrategy idleStrategy(Site site) {
         return switch (site.aeronIdle()) {
             case YIELD -> new YieldingIdleStrategy();

@@ -42,7 +42,7 @@ final class Actor implements ActiveStateMachine<byte[], Long> {
     private static final Recipient<byte[]> OTHERS =
             type(group -> new Actor(new AtomicLong(), argument -> {})).recipient(SHARDS);
 
-    /** The number of messages and timers that the most advanced replica of this group has applied. */
+    /** The highest number of delivered messages and fired timers that any replica of this group has applied. */
     private final AtomicLong arrivalsAnywhere;
 
     private final LongConsumer onArrival;
@@ -52,8 +52,8 @@ final class Actor implements ActiveStateMachine<byte[], Long> {
     /**
      * Creates the state machine of one replica.
      *
-     * @param onArrival called with the argument of each delivered message and fired timer. Only the first replica that
-     *     applies the message or timer calls it
+     * @param onArrival receives the command argument of each delivered message and fired timer. It is called only by
+     *     the first replica that applies the message or timer
      */
     Actor(AtomicLong arrivalsAnywhere, LongConsumer onArrival) {
         this.arrivalsAnywhere = arrivalsAnywhere;

@@ -72,7 +72,9 @@ record Account(long cents, long bookings) {
         }
     }
 
-    /** The command that a {@link #NOTIFY} task returns. It counts the task as a booking. */
+    /**
+     * The command that runs when a {@link #NOTIFY} task has finished. It increments the account's number of bookings.
+     */
     record Notified() implements Operation {
         @Override
         public Long run(Entity<Account> account) {

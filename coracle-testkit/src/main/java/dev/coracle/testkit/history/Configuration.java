@@ -45,8 +45,8 @@ final class Configuration<S extends @Nullable Object> {
     private final int hash;
 
     /**
-     * The lowest {@link #rank} (progress through the history) of any node from which the search has reached this node
-     * in one step. It is -1 for the node at which the search started.
+     * The lowest {@link #rank} (progress through the history) among this node's direct predecessors in the search. It
+     * is -1 for the node at which the search started.
      */
     int fromRank;
     /**

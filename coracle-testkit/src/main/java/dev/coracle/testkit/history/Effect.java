@@ -24,7 +24,10 @@ final class Effect<I, O extends @Nullable Object> {
     final List<Operation<I, O>> attempts;
     final I input;
     final long call;
-    /** When the client first got an answer to this operation or a retry of it; {@link Long#MAX_VALUE} if never. */
+    /**
+     * The time at which the client first got an answer to this operation or to a retry, or {@link Long#MAX_VALUE} if it
+     * got none.
+     */
     final long end;
     /** Whether this operation may have taken effect. False if its first call and all retries certainly failed. */
     final boolean possible;

@@ -149,8 +149,8 @@ public final class GrpcTransportConfig implements Cloneable {
         }
 
         /**
-         * Sets the handler for the requests of raftify's service. Without a handler, only that service's Raft messages
-         * are accepted, and only with the raft-rs dialect.
+         * Sets the handler for the gRPC service of raftify, a Rust Raft framework. Without a handler, the service
+         * accepts only Raft messages, and only if the cluster uses the raft-rs dialect.
          */
         public Builder raftServiceHandler(RaftServiceHandler value) {
             settings.raftServiceHandler = value;

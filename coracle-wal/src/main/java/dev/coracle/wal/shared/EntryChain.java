@@ -108,8 +108,8 @@ final class EntryChain {
     }
 
     /**
-     * Implements {@link dev.coracle.node.LogStore#lowestWithin}. For entries in files, it estimates sizes from the
-     * average entry size of each block.
+     * Returns the lowest index from which the entries before {@code high} fit into {@code bytes}; see
+     * {@link dev.coracle.node.LogStore#lowestWithin}. The sizes of entries in files are estimated.
      */
     long lowestWithin(long low, long high, long bytes) {
         long left = bytes;

@@ -92,8 +92,8 @@ final class Journal {
 
     boolean makeRoom(long bytes) throws StorageException {
         long total = next.size() + bytes;
-        // The records may be split into several journal entries, so add overhead for each entry. The number of entries
-        // is bounded, because any two consecutive entries together hold at least entryBytes.
+        // The records may be split into several journal entries, so add overhead for each entry. Any two consecutive
+        // entries together hold at least entryBytes, which bounds the number of entries.
         long needed = total + (total / entryBytes + 1) * SLACK_BYTES;
         try {
             return wal.makeRoom(walGroup, needed);
@@ -141,7 +141,7 @@ final class Journal {
     }
 
     /**
-     * Records that a snapshot of the journal is complete, and allows the journal entries up to {@code index} to be
+     * Records that a snapshot of the journal is complete, so that the journal entries up to {@code index} can be
      * deleted. The snapshot must cover those entries, and its file must already be durable.
      */
     void recordSummary(long index, long coveredWeight) throws StorageException {
@@ -179,7 +179,10 @@ final class Journal {
         weight += recordBytes + JournalRecords.HEAP_BYTES;
     }
 
-    /** Appends the pending records as one entry. The log syncs automatically if it would exceed its batch limit. */
+    /**
+     * Appends the pending records as one journal entry. The underlying log syncs automatically if too many bytes would
+     * be unsynced.
+     */
     private void flush() throws StorageException {
         if (next.size() == 0) {
             return;

@@ -24,10 +24,13 @@ public record StoredTask(
         String reason) {
     public static final Codec<StoredTask> CODEC = Codec.records(StoredTask.class);
 
-    /** The due time of a parked task, which is later than the retry time of any other parked work. */
+    /** The due time that marks a task as parked, which means that its automatic retries have been given up. */
     public static final long GIVEN_UP = 1L << 62;
 
-    /** The maximum size of a task's name, which leaves room for the prefix of {@link #resultTimer}. */
+    /**
+     * The maximum size of a task's name, in bytes. The name must still be a valid timer name after {@link #resultTimer}
+     * has added a prefix.
+     */
     private static final int MAX_NAME_BYTES = 200;
 
     public static void checkName(String name) {
@@ -39,7 +42,10 @@ public record StoredTask(
         EntityStringValidator.checkKey("the name of a task", name, 1);
     }
 
-    /** Returns the name of the timer that runs the command that a finished task has returned. */
+    /**
+     * Returns the name of a task's result timer. A finished task may return a command, and this timer runs that
+     * command.
+     */
     public static String resultTimer(String taskName) {
         return "coracle.task/" + taskName;
     }
@@ -61,7 +67,7 @@ public record StoredTask(
         return new StoredTask(newType, newInput, idempotencyKey, id, startedMillis, dueMillis, failures, reason);
     }
 
-    /** Returns this task as if it had just been started, but with its original idempotency key. */
+    /** Returns a copy of this task that is due now and has no failed attempts. The copy keeps the idempotency key. */
     public StoredTask restarted(long nowMillis) {
         return new StoredTask(type, input, idempotencyKey, id, nowMillis, nowMillis, 0, "");
     }

@@ -25,7 +25,7 @@ public final class JsonInput {
     /** The maximum number of characters in one object, not counting white space. */
     static final int MAX_CHARS = 64 << 20;
 
-    /** The maximum number of values in one object, which exceeds what one command can store. */
+    /** The maximum number of values in one JSON object. One command could not store this many values anyway. */
     private static final int MAX_VALUES = 1_200_000;
 
     private static final JsonFactory JSON = JsonFactory.builder()
@@ -36,7 +36,8 @@ public final class JsonInput {
                     .maxStringLength(MAX_CHARS)
                     .maxNameLength(MAX_CHARS)
                     .build())
-            // The keys of maps are data, and must not accumulate in the parser's table of names.
+            // Do not intern JSON field names. They may be the keys of the application's maps, so their number is
+            // unbounded.
             .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
             .build();
 

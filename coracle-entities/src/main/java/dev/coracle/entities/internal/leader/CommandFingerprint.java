@@ -14,14 +14,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a retry from another command that reuses an idempotency key. A retry may come from another version of the
- * application, and then has other bytes than the original command.
+ * Identifies a command, in order to distinguish a retry from a different command with the same idempotency key.
+ * Comparing bytes is not enough, because another version of the application may encode the retry differently.
  *
- * @param command the command without its tag
+ * @param command the encoded command without its schema tag
  * @param schema the schema of the command's bytes
  */
 record CommandFingerprint(byte[] command, ValueSchema schema) {
-    /** Returns a command that has run, in the leader's own schema, which the shard has recorded. */
+    /**
+     * Returns the fingerprint of a command that has run. The command is converted to the leader's schema, because the
+     * shard has recorded that schema.
+     */
     static CommandFingerprint of(byte[] request, ShardSchemas schemas) {
         CommandFingerprint sent = asSent(request, schemas);
         SchemaVersion.RequestClass own = schemas.own.classNamed(EntityRequestTypeRegistry.classOf(sent.command));
@@ -35,7 +38,8 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
                     schemas.type.requests().encode(decoded),
                     schemas.own.classOf(decoded).schema());
         } catch (Throwable undecodable) {
-            // The application's constructors and migrations may throw anything, which must not stop the replica.
+            // Decoding runs the application's constructors and migrations. Nothing that they throw may stop the
+            // replica.
             return sent;
         }
     }
@@ -63,7 +67,10 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
         }
     }
 
-    /** Returns the schema of a stored outcome's command. {@code role} matters only if the outcome has no schema ID. */
+    /**
+     * Returns the schema of the command that produced a stored outcome. If the outcome has no schema ID, the schema is
+     * looked up by {@code role}.
+     */
     static @Nullable ValueSchema schemaOf(RowValueFormats.Kept kept, String role, ShardSchemas schemas) {
         byte[] imported = kept.importedSchema();
         return imported == null
@@ -72,8 +79,9 @@ record CommandFingerprint(byte[] command, ValueSchema schema) {
     }
 
     /**
-     * Converts this command to the original's schema, and compares the checksums. If a field of the original cannot be
-     * restored, for example because the field was dropped, compares only the classes.
+     * Checks whether this command is a retry of the one that produced {@code kept}. Converts this command to the schema
+     * {@code original}, and compares the checksums. If the conversion cannot fill every field, for example because a
+     * field was dropped, compares only the command classes.
      */
     private boolean matches(@Nullable ValueSchema original, RowValueFormats.Kept kept) {
         if (original == null || !original.type.fields.get(0).matches(schema.type.fields.get(0))) {

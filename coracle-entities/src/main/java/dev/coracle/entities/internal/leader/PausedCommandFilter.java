@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The command classes whose timers and messages are paused during one batch. A pause or a resume takes effect in the
- * next batch.
+ * The command classes whose timers and messages are paused. An instance is used while the leader builds one log entry
+ * (a batch), so pausing or resuming a class takes effect in the next batch.
  */
 final class PausedCommandFilter {
     /**

@@ -29,19 +29,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs one step of a migration, which rewrites a shard's states, table rows, timers and tasks in the current schemas. The
- * last step retires the schemas that no value has any more.
+ * Performs one step of a schema migration, which converts a shard's states, table rows, timers and tasks to the current
+ * schemas. The last step retires the schemas that no stored value uses any more.
  *
- * <p>Stored results and waiting messages are not rewritten, because they disappear by themselves. Their schemas stay
- * live until a later migration finds none.
+ * <p>Stored results and waiting messages are not converted, because they are removed in time anyway. Their schemas are
+ * retired by a later migration, once no such value uses them.
  */
 final class SchemaMigrationStep {
-    /** The kinds of rows that contain the application's values, in the order of their keys. */
+    /** The kinds of rows that contain the application's values, sorted by row key. */
     private static final byte[] KINDS = {
         RowKeys.INBOX, RowKeys.KEPT, RowKeys.PARKED, RowKeys.OWNED, RowKeys.STATE, RowKeys.WAITING
     };
 
-    /** The usage key for stored results without a tag, which do not tell which command they belong to. */
+    /** Added to {@code inUse} if a stored result has no schema ID, so that the class of its command is unknown. */
     private static final String UNTAGGED_OUTCOMES = "untagged outcomes";
 
     private static final int ROWS_PER_SCAN = 256;
@@ -53,7 +53,7 @@ final class SchemaMigrationStep {
 
     private final List<String> failures;
 
-    /** The {@linkplain #usageKey usage keys} of the schemas that values still have. */
+    /** The schemas that stored values still use, each identified by its {@link #usageKey}. */
     private final Set<String> inUse;
 
     private byte[] cursor;
@@ -76,7 +76,10 @@ final class SchemaMigrationStep {
         inUse = new TreeSet<>(before.remaining());
     }
 
-    /** Rewrites rows until the batch is full or its time is up, and returns the shard's progress. */
+    /**
+     * Converts rows until the next log entry is full or the time for building it is up. Returns the shard's migration
+     * progress.
+     */
     MigrationProgress step(Turn<?, ?> turn) {
         for (byte kind : KINDS) {
             if (cursor[0] < kind) {
@@ -232,7 +235,10 @@ final class SchemaMigrationStep {
         }
     }
 
-    /** Notes the schemas that a retry needs: the result's schema, and the schema of the command's fingerprint. */
+    /**
+     * Marks the schemas of a stored result and of its command as in use. Both are needed to answer a retry of the
+     * command.
+     */
     private void noteOutcome(RowValueFormats.Kept kept) {
         ValueSchema command = kept.commandSchema() == 0 ? null : CommandFingerprint.schemaOf(kept, "", schemas);
         if (command == null) {
@@ -242,7 +248,8 @@ final class SchemaMigrationStep {
             inUse.add(usageKey(command.id, SchemaHistory.REQUEST + name));
             long resultSchema = new SchemaTaggedValue(kept.result()).schemaId();
             inUse.add(usageKey(resultSchema, SchemaHistory.RESULT + name));
-            // An import converts the result, but not the command, whose class may have had another name.
+            // An imported result was converted to the current schema, but its command was not. The command's class may
+            // have been renamed since, so also use the current name.
             if (kept.importedSchema() != null) {
                 inUse.add(usageKey(resultSchema, SchemaHistory.RESULT + schemas.own.currentName(name)));
             }
@@ -260,7 +267,8 @@ final class SchemaMigrationStep {
 
     private void noteCommand(byte[] command) {
         String key = usageKey(new SchemaTaggedValue(command).schemaId(), ShardSchemas.roleOfRequest(command));
-        // Ignore the schemas of senders that the shard has not recorded, so that the set stays small.
+        // A message may use a schema that only its sender knows. To keep inUse small, add only schemas that this shard
+        // has recorded.
         if (!inUse.contains(key)
                 && recorded.history.entries().stream().anyMatch(entry -> key.equals(usageKey(entry)))) {
             inUse.add(key);

@@ -13,9 +13,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a shard's pending timers and messages, and adds their changes to the batch that the leader will propose. The
- * same batch also removes each timer or message that ran, so each takes effect exactly once. If the item's command is
- * refused, the batch contains the compensating command instead of the command's changes.
+ * Runs a shard's pending timers and messages, and adds their changes to the leader's next log entry (the batch). The
+ * same batch also removes each timer or message that ran, so each takes effect exactly once. If a message's command is
+ * refused, its changes are discarded, and the batch sends the compensating command, if any, to the sender.
  */
 record TimerAndMessageRunner(
         DecidingStateMachine.Turn<?, ?> turn,
@@ -28,9 +28,9 @@ record TimerAndMessageRunner(
     /** The outcome of trying to run a timer or message. */
     private enum Outcome {
         FINISHED,
-        /** The shard has no capacity for the job's events and messages. */
+        /** The shard has no capacity for the events and messages that the timer or message would produce. */
         NO_CAPACITY,
-        /** The job needs a service that the host is still creating. */
+        /** The timer or message needs a service that the host is still creating. */
         AWAITS_SERVICE
     }
 
@@ -83,9 +83,9 @@ record TimerAndMessageRunner(
                 if (!paused.includes(job) && !isOrphan(job)) {
                     return job;
                 }
-                // This job is suspected of crashing a leader, but cannot run because it is paused or its entity was
-                // deleted. Set it aside or remove it now. While a suspected job is first in the retry queue, other
-                // shards must wait.
+                // This timer or message is suspected of crashing a leader, but cannot run because it is paused or its
+                // entity was deleted. Take it out of the queue now, because other shards must wait while a suspect is
+                // first in the retry queue.
                 step(lane);
             }
         }
@@ -123,11 +123,15 @@ record TimerAndMessageRunner(
         return true;
     }
 
-    /** Runs a job, or passes over it if it cannot run. Returns false if the job holds up its queue. */
+    /**
+     * Runs a timer or message, or skips it if it cannot run now. Returns false if it can be neither run nor skipped,
+     * and so blocks its queue.
+     */
     private boolean runOrSkip(PendingTimerOrMessage job, PendingTimerOrMessage.Lane lane) {
         Outcome outcome = maybeRun(job);
         boolean isInInbox = lane == PendingTimerOrMessage.Lane.INBOX;
-        // A message that lacks capacity must stay in the inbox, because a full inbox is what slows the senders down.
+        // If the shard has no capacity for a message's output, leave the message in the inbox. The inbox then fills up,
+        // which slows the senders down.
         if (outcome == Outcome.NO_CAPACITY && (isInInbox || !cursors.isOutage)) {
             return false;
         }
@@ -183,7 +187,7 @@ record TimerAndMessageRunner(
             if (!OutboxCapacityChecker.exists(draft.outgoing(), job.letter() != null, turn)) {
                 return Outcome.NO_CAPACITY;
             }
-            // Remove the job first, because a timer may schedule another timer with the same name.
+            // Remove the timer before committing its changes, which may schedule a new timer with the same name.
             jobs.remove(job);
             draft.commit();
         } else if (problem.isRefusal() && job.refundReason() == null) {

@@ -14,19 +14,20 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * Buffers the row changes, timers, events and messages of one command. {@link #commit} adds them to the batch of
- * changes that the leader will propose.
+ * Buffers the row changes, timers, events and messages of one command, until {@link #commit} adds them to the leader's
+ * next log entry.
  */
 public final class CommandChangeBuffer {
     /**
-     * The estimated number of bytes by which one timer or cleanup task enlarges the proposed log entry. The estimate
-     * excludes the timer's or task's key, which is counted separately because it appears in up to three rows.
+     * The estimated number of bytes that one timer or cleanup task adds to the proposed log entry, not counting its row
+     * key.
      */
     private static final int STEP_OVERHEAD_BYTES = 160;
 
     /**
-     * The number of bytes in schema tags that do not count toward a command's limit, so that a command that fit without
-     * tags still fits. A batch has this much spare capacity.
+     * The maximum number of bytes in schema tags (the schema IDs that precede stored values) that are exempt from a
+     * command's size limit. A command that fit before tags were introduced therefore still fits. A log entry has room
+     * for these extra bytes.
      */
     private static final int MAX_FREE_TAG_BYTES = 384 << 10;
 
@@ -73,13 +74,15 @@ public final class CommandChangeBuffer {
         addStep(row, 0, () -> batch.timers.remove(row));
     }
 
-    /** Starts a task. The function receives the task's ID. */
+    /** Starts a task. {@code task} creates the task's row from a newly assigned ID. */
     void startTask(byte[] row, int inputBytes, LongFunction<StoredTask> task) {
         cancel(RowKeys.resultTimerOf(row));
         addStep(row, inputBytes + STEP_OVERHEAD_BYTES, () -> batch.tasks.put(row, task.apply(batch.nextId())));
     }
 
-    /** Cancels a task, and the command that the task has returned if that command has not run yet. */
+    /**
+     * Cancels a task. If the task has finished and returned a command that has not run yet, cancels that command too.
+     */
     void cancelTask(byte[] row) {
         cancel(RowKeys.resultTimerOf(row));
         addStep(row, STEP_OVERHEAD_BYTES, () -> batch.tasks.remove(row));

@@ -17,7 +17,7 @@ public final class VersionedCodec {
 
     private record Key(long writer, Mode mode) {}
 
-    /** Encodes and decodes untagged values of the current schema. */
+    /** The codec for values that have the current schema and are not preceded by a schema ID. */
     public final EntityValueCodec<?> plain;
 
     public final ValueSchema schema;
@@ -44,7 +44,7 @@ public final class VersionedCodec {
     }
 
     /**
-     * Decodes an untagged value that was written with the given schema.
+     * Decodes a value that was written with the given schema. The value must not begin with a schema tag.
      *
      * @throws IllegalArgumentException if the current type cannot represent the value
      */

@@ -37,8 +37,8 @@ public final class ExpiredRowSweeper {
     }
 
     /**
-     * Schedules the removal of an idempotency key's row. The time is rounded up to a whole second, so that removals are
-     * batched. The key stays valid until its row is removed.
+     * Schedules the removal of an idempotency key's row. The removal time is rounded up to a whole second, so that many
+     * keys are removed together. The key stays valid until its row is removed.
      */
     public void expireAfter(Duration time, byte[] row) {
         index.add(((nowMillis + time.toMillis()) / 1000 + 1) * 1000, ids.getAsLong(), row);
@@ -65,7 +65,7 @@ public final class ExpiredRowSweeper {
         return true;
     }
 
-    /** Removes an idempotency key's row. The caller removes the key's entry in the index. */
+    /** Removes an idempotency key's row. The caller must remove the key from the index of scheduled removals. */
     public void removeKey(byte[] row) {
         rows.delete(row);
         keys--;

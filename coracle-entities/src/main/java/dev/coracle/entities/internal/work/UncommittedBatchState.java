@@ -35,8 +35,8 @@ public final class UncommittedBatchState {
     public final DueTimeIndex lineIndex;
 
     /**
-     * The index of the paused timers and messages, which is stored as a part of the retry index. Every entry of this
-     * index is treated as due, so that all of them can be examined when a pause ends.
+     * The index of the paused timers and messages. It is stored within the retry index. Paused items always count as
+     * due, so that all of them can be examined when a pause ends.
      */
     public final DueTimeIndex pausedIndex;
 
@@ -83,8 +83,8 @@ public final class UncommittedBatchState {
     }
 
     /**
-     * Returns the number of waiting timers and messages. This is the sum of the messages in the shard's inbox, the
-     * blocked messages of the given entity, and the shard's parked jobs.
+     * Returns the total number of messages in the shard's inbox, messages that are blocked for the given entity, and
+     * timers and messages that the shard has parked.
      */
     public long waitingJobs(String entity) {
         return head.received() - inbox.taken + lines.length(entity) + parking.count;
@@ -95,8 +95,8 @@ public final class UncommittedBatchState {
     }
 
     /**
-     * Returns true if this batch changes the shard's state. An increase of the shard's ID counter alone is not a
-     * change, because commands that were rolled back also increase it.
+     * Returns true if there are uncommitted changes to the shard's state. An increase of the shard's ID counter alone
+     * does not count, because commands that were rolled back also increase the counter.
      */
     public boolean hasChanges() {
         return bytes() > 0 || !progress(head.progress().lastId()).equals(head.progress());

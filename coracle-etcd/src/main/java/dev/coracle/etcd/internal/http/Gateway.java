@@ -66,7 +66,7 @@ public final class Gateway {
     /**
      * Creates a gateway.
      *
-     * @param tick the unit in which all timeouts are measured; one second, except in tests
+     * @param tick the time unit of the gateway's timeouts; one second, except in tests
      */
     public Gateway(Methods methods, Probes probes, Limits limits, Duration tick) {
         this.methods = methods;
@@ -75,7 +75,7 @@ public final class Gateway {
         maxResponseBytes = (int) Math.min(1 << 30, 2 * limits.responseBytes());
     }
 
-    /** Serves HTTP/1.1 at the end of a pipeline. */
+    /** Appends the handlers that serve HTTP/1.1 to a connection's Netty pipeline. */
     public void serveHttp1(ChannelPipeline pipeline) {
         pipeline.addLast(
                 new HttpResponseEncoder(), new HttpRequestDecoder(), new Http1Connection(this, methods.connection()));

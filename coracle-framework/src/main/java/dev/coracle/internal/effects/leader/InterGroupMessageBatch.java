@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param sender the ID of the sending group
  * @param predecessor the ID of the message that was sent directly before this batch; null if the recipient need not
- *     check for a gap
- * @param fill the fraction of its memory limit that the sender uses; a full recipient accepts messages only from a
- *     sender that is at least as full
+ *     check for missing messages
+ * @param fill the fraction of the sender's memory limit that is in use. A recipient whose memory is full accepts
+ *     messages only if this fraction is at least as high as its own
  * @param messages at least one message; only the IDs and payloads are transmitted
  * @param senderCluster the sender's cluster ID, which changes with a restore or a recovery; 0 if the sending host uses
  *     the older data format version 7

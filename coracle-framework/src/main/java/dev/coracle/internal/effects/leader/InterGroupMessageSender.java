@@ -64,9 +64,8 @@ public final class InterGroupMessageSender implements OutboxBatchSender {
         long deadlineNanos = proposals.timing().requestDeadlineNanos();
         Reply<DeliveryReceipt> checked =
                 ReplyCallbackFactory.onDone(reply, receipt -> check(batch, target, receipt, reply));
-        // Before sending, make sure that all hosts run the application version that the messages need. If the
-        // recipient's leader ran an older version, it could not decode the messages and would return them to the
-        // sender.
+        // Send the messages only if all hosts run the application version that the messages need. A recipient with an
+        // older version could not decode them, and would return them to the sender.
         gate.pass(
                 version <= 0
                         ? CompatibilityVersion.NONE

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Encodes and decodes the reports about effects. Each decoder ignores trailing bytes, which later versions may add. */
+/**
+ * Encodes and decodes the reports about a group's events, messages and timers. Each decoder ignores trailing bytes, so
+ * that later versions can add fields.
+ */
 public final class OutboxAndTimerReportCodec {
     private OutboxAndTimerReportCodec() {}
 

@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes digests (hashes) of the effects that commands have produced to the log, so that members can verify that they
- * computed the same events, messages and timers. One digest entry is in flight at a time. Confined to the leader's
- * worker.
+ * Proposes log entries that contain digests (hashes) of the events, messages and timers that commands have produced.
+ * Members use the digests to verify that they all produced the same ones. One digest entry is in flight at a time. Used
+ * only on the leader's worker thread.
  */
 public final class SideEffectChecksumProposer {
     /**
@@ -18,9 +18,9 @@ public final class SideEffectChecksumProposer {
     private static final long COLLECT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /**
-     * How long a {@code DecidingStateMachine}'s group collects commands that produced no effects before logging one
-     * digest for all of them. The delay is long because each command of such a group is already a batch, so that with a
-     * short delay every second entry would be a digest.
+     * How long a group with a {@code DecidingStateMachine} delays a digest entry that would cover only commands without
+     * events, messages or timers. Such a group logs few commands, because each one combines many calls. With a shorter
+     * delay, every second log entry would be a digest.
      */
     private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -54,10 +54,10 @@ public final class SideEffectChecksumProposer {
     }
 
     /**
-     * Proposes the next digest entry, if one is due.
+     * Proposes the next log entry with a digest of the commands' events, messages and timers, if one is due.
      *
-     * @param again a callback that schedules another call of this method; it is run when the proposal or a delay has
-     *     ended
+     * @param again schedules another call of this method. It is run when the proposal has completed, or when a delayed
+     *     digest becomes due
      */
     void advance(Runnable again) {
         OutboxAndTimerLogEntry.Digest next = proposing ? null : state.nextDigest(applicationVersion);

@@ -36,7 +36,10 @@ final class StateMachineMemberAdapter implements DecidingStateMachine.Environmen
         return clock.getAsLong();
     }
 
-    /** Counts up from a random ID that is new for each start of the replica, and sets the bits of a version 4 UUID. */
+    /**
+     * Returns a unique ID in the format of a version 4 UUID. The IDs count up from a random value, which is chosen each
+     * time the replica starts.
+     */
     @Override
     public UUID uniqueId() {
         UUID first = settings.firstUniqueId;

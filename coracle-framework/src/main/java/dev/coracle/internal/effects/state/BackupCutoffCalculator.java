@@ -16,15 +16,15 @@ import java.util.OptionalLong;
  */
 final class BackupCutoffCalculator {
     /**
-     * A member remembers the last log index of this many recent backups. The number covers all backups that a host can
-     * send concurrently.
+     * The number of recent backups for which a member remembers where they end in its log. It is at least the number of
+     * backups that a host can send concurrently.
      */
     private static final int KEPT_RAISES = 32;
 
     private record Raise(long from, long to, long index) {}
 
     /**
-     * The most recent increases of the backup number that this member has applied, each with its log index. Not
+     * For each recent backup, the index of the log entry at which this group adopted the backup's number. Not
      * replicated.
      */
     private final Deque<Raise> raises = new ArrayDeque<>();

@@ -8,7 +8,7 @@ import dev.coracle.internal.bytes.ByteWriter;
 /**
  * A receiver's confirmation that it has received all events or messages up to and including the ID {@code last}.
  *
- * @param mark the {@linkplain BackupCutoffCalculator number} of the receiving group's latest consistent backup; 0 if the
+ * @param mark the highest {@linkplain BackupCutoffCalculator backup number} that the receiving group has seen; 0 if the
  *     receiver is an event publisher rather than a group
  */
 public record DeliveryReceipt(EffectId last, long mark) {

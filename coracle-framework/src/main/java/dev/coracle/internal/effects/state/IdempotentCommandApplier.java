@@ -55,8 +55,8 @@ final class IdempotentCommandApplier<R extends @Nullable Object> {
             return repeat(known, fingerprint);
         }
         if (state.isClosed(nowMillis)) {
-            // The group is closed because it is about to be deleted. Do not store this refusal as the key's outcome:
-            // the deletion may still fail, and a retry must then be able to succeed.
+            // The group refuses commands because it is about to be deleted. Do not store this refusal under the
+            // idempotency key: the deletion may still fail, and a retry of the command must then be able to succeed.
             return new ClientSessionTable.Outcome.Refused(Failure.Kind.REFUSED_CONFIG, OutboxAndTimerState.CLOSED);
         }
         ClientSessionTable.Outcome outcome;

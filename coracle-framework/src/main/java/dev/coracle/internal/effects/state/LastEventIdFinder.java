@@ -24,9 +24,9 @@ public final class LastEventIdFinder {
     private EventSourceIdentity origin = EventSourceIdentity.NONE;
     private EntryId last = new EntryId(0, 0);
 
-    /** Returns an upper bound on the IDs of the events that a log ending with the given entry can have produced. */
+    /** Returns an upper bound on the event IDs of a group whose log ends with the entry {@code last}. */
     public static LastEvent lastEvent(long source, String group, EntryId last, long commit) {
-        // Positions are unsigned, so -1 is the highest position.
+        // The last part of an event ID is compared as an unsigned number, so -1 is its maximum.
         return new LastEvent(
                 HexFormat.of().toHexDigits(source),
                 group,
@@ -35,8 +35,8 @@ public final class LastEventIdFinder {
     }
 
     /**
-     * Reads the group's event source identity from {@code rest}, which is the snapshot's data after its header. Returns
-     * a stream from which all of {@code rest} can be read again.
+     * Reads the source ID under which the group publishes events. {@code rest} is the snapshot's data after its header.
+     * Returns a stream from which all of {@code rest} can be read again.
      */
     public InputStream readSnapshot(EntryId snapshot, SnapshotHeader head, InputStream rest) throws IOException {
         last = snapshot;
@@ -57,8 +57,9 @@ public final class LastEventIdFinder {
 
     public void readEntry(Entry entry) {
         byte[] data = entry.data();
-        // Skip entries that have no timestamp. A restore or recovery appends such entries in a new, higher term. Event
-        // IDs are ordered by term, so using such an entry would raise the upper bound above the events that were lost.
+        // Skip entries without a timestamp (context), which a restore or recovery appends in a new, higher term. Event
+        // IDs are ordered by term. A bound taken from such an entry would exceed the IDs of lost events, as if those
+        // events had survived.
         if (entry.type() != EntryType.NORMAL || data == null || data.length == 0 || entry.context() == null) {
             return;
         }
@@ -73,14 +74,14 @@ public final class LastEventIdFinder {
                         0);
             }
         } catch (MalformedException e) {
-            // The entry is damaged or has a newer format. Ignore it here, because the separate checks of the backup's
-            // checksum and required version detect both cases.
+            // The entry is damaged or has a newer format. Ignore it here. The backup's checksum reveals damage, and the
+            // backup's required version reveals a newer format.
         }
     }
 
     /**
-     * Returns an upper bound on the IDs of the group's events. Returns an empty optional if the group does not use
-     * events, messages or timers.
+     * Returns an upper bound on the IDs of the events that the group has produced. The result is empty if the group
+     * uses no events, messages or timers.
      */
     public Optional<LastEvent> lastEvent(long commit) {
         return origin.active()

@@ -61,7 +61,10 @@ public final class GroupCreator {
     private final RandomGenerator random;
     private final AtomicInteger open = new AtomicInteger();
 
-    /** The requests for the next batch. Used only on the root group's worker, like {@link #busy}. */
+    /**
+     * The requests to create groups that will be processed together next. Used only on the root group's worker thread,
+     * like {@link #busy}.
+     */
     private final List<Request> waiting = new ArrayList<>();
 
     private boolean busy;
@@ -73,7 +76,10 @@ public final class GroupCreator {
         this.random = random;
     }
 
-    /** Creates a group unless it exists, and replies once a group with this name and type accepts commands. */
+    /**
+     * Creates a group unless it exists. Completes {@code reply} once the group with this name and type is accepting
+     * commands.
+     */
     public void create(String name, String type, long deadlineNanos, Reply<VoidResult> reply) {
         Reply<VoidResult> counted = editor.bounded(
                 deadlineNanos,
@@ -198,8 +204,9 @@ public final class GroupCreator {
         final List<Request> requests;
 
         /**
-         * The value that the catalogue's counter of replica keys had when the last create command was proposed. The
-         * command is valid only for that value, so it may still take effect for as long as the counter is unchanged.
+         * The catalogue's next replica key (an ID for a new replica) when the last create command was proposed. The
+         * command is applied only if that key is still the next one. So until the key changes, the command may still
+         * take effect.
          */
         private long proposedKey;
 

@@ -24,8 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The membership protocol of a hosted replica, which keeps the group's members in line with its row in the catalogue.
- * It reacts to events and does not poll.
+ * The membership protocol of a replica on a host. It changes the group's members to match the replicas that the
+ * catalogue of groups lists. It reacts to events and does not poll.
  */
 public final class HostedMembershipProtocol implements MembershipProtocol {
     private final DeferredRaftNodeReference node;

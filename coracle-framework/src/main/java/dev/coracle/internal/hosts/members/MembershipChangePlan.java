@@ -12,11 +12,11 @@ import java.util.List;
  * The membership changes that a group's leader must make so that the group's members match its record in the catalogue.
  * The record may be stale, so members that it does not list are left alone.
  *
- * @param additions the IDs of listed members that the group has never had. This includes replicas that are marked as
- *     leaving, which are added and then removed. The group remembers the removal, so a later leader with a stale record
- *     cannot add them again.
+ * @param additions the IDs of listed members that the group has never had. Even a replica that is listed as leaving is
+ *     first added and then removed. The group remembers the removal, so a later leader with a stale record cannot add
+ *     that replica.
  * @param removals the leaving members that can be removed now
- * @param removedKeys the keys of the listed replicas that the group has already removed
+ * @param removedKeys the catalogue's IDs (keys) of the listed replicas that the group has already removed
  * @param hasArrived whether a replica move is complete: the new replica is a voter, and no replica remains to be
  *     removed
  */

@@ -28,8 +28,8 @@ record PreferredLeaderTransfer(
         long deadlineNanos,
         Reply<Boolean> reply) {
     void begin() {
-        // If this replica is the only candidate, the read below also serves as proof that the replica is not lagging.
-        // The read then gets the short deadline of that proof.
+        // A candidate must show that it is not lagging by catching up within a short deadline. If this replica is the
+        // only candidate, the read below is that test, and so gets the short deadline.
         long readDeadlineNanos =
                 candidates.equals(List.of(local.node().id())) ? local.clock().nanoTime() + proofNanos() : deadlineNanos;
         local.node().read(readDeadlineNanos, ReplyCallbackFactory.onDone(reply, index -> consider(0, index)));
@@ -72,8 +72,8 @@ record PreferredLeaderTransfer(
     }
 
     /**
-     * Requests the transfer, and runs {@code onDeclined} if the member declines because its disk is full or its state
-     * machine is stalled.
+     * Requests a leadership transfer to the member {@code id}. Runs {@code onDeclined} if that member declines because
+     * its disk is full or its state machine is stalled.
      */
     private void transfer(long id, Runnable onDeclined) {
         Reply<VoidResult> outcome = ReplyCallbackFactory.of(done -> reply.done(true), failure -> {

@@ -41,7 +41,10 @@ final class FailedReplicaMoveIndex {
         return recentByHost.getOrDefault(host, List.of()).size() >= MAX_PER_HOST;
     }
 
-    /** Returns the recent failure that currently prevents moving a group to a host, or null if there is none. */
+    /**
+     * Returns the recently failed replica move because of which the group must not be moved to the host, or null if
+     * there is none.
+     */
     @Nullable
     FailedReplicaMove barring(GroupMetadata row, long host) {
         List<FailedReplicaMove> recent = recentByHost.getOrDefault(host, List.of());

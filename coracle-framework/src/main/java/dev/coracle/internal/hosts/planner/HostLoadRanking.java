@@ -7,7 +7,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Counts the replicas and leaders that each host will have, and ranks hosts by load and zone. */
+/**
+ * Ranks hosts by load and zone. A host's load is the number of replicas and leaders that it will have after the planned
+ * moves.
+ */
 final class HostLoadRanking {
 
     private final HostZonesAndCapacities survey;
@@ -28,7 +31,7 @@ final class HostLoadRanking {
         leaving.replaceAll((host, all) -> all - replicas(host));
     }
 
-    /** Returns whether a host has the maximum number of replicas, including those that are leaving. */
+    /** Returns whether a host has the maximum number of replicas. Replicas that are being moved away still count. */
     boolean isFull(long host) {
         return replicas(host) + leaving.getOrDefault(host, 0) >= GroupCatalogueState.MAX_REPLICAS;
     }
@@ -78,10 +81,10 @@ final class HostLoadRanking {
     }
 
     /**
-     * Returns whether moving a replica of the given type from one host to another makes the hosts more evenly loaded.
-     * This is the case if the move narrows the gap between the hosts' counts of replicas of that type. It is also the
-     * case if that gap keeps its size and the gap between their total replica counts narrows. Every such move is a
-     * strict improvement, so rebalancing terminates.
+     * Returns whether moving a replica of the given group type from one host to another makes the hosts more evenly
+     * loaded. It does if it reduces the difference between the two hosts' numbers of replicas of that type. If that
+     * difference stays the same, the move must instead reduce the difference between their total numbers of replicas.
+     * Every such move is a strict improvement, so rebalancing terminates.
      */
     boolean evensOut(String type, long from, long to) {
         int difference = replicas(from, type) - replicas(to, type);

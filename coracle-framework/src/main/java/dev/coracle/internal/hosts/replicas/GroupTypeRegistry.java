@@ -11,8 +11,8 @@ public interface GroupTypeRegistry {
     Map<String, ReplicaStartSettings> plans();
 
     /**
-     * Returns the settings for starting a replica of a group that this host does not declare, or null if this host
-     * lacks the group's type. Called on the root group's worker.
+     * Returns the settings for starting a replica of a group that is not listed in this host's configuration. Returns
+     * null if the group's type is not configured either. Called on the root group's worker thread.
      */
     @Nullable
     ReplicaStartSettings planFor(GroupMetadata row);

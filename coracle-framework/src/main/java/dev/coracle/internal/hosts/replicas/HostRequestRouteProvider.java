@@ -9,8 +9,8 @@ import dev.coracle.internal.request.RequestOrigin;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link RequestOrigin} for requests that the application on a host sends to one group. The host need not
- * have a replica of that group.
+ * Provides the route to one group's leader, and the callback dispatcher, for requests that the application makes on a
+ * host. The host need not have a replica of that group.
  */
 record HostRequestRouteProvider(LeaderRequestRouter route, ReplicaLifecycleManager slot, DeferredRaftNodeReference host)
         implements RequestOrigin {

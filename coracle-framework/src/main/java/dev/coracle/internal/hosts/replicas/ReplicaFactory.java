@@ -120,8 +120,8 @@ public final class ReplicaFactory {
         timer = rootResources.timer;
         clock = rootResources.timing.clock();
         random = new SplittableRandom(root.random().nextLong());
-        // Run the shared callbacks on the reserved threads instead of the common pool. Some groups that use these
-        // callbacks must never be delayed by the state machines of other groups.
+        // Give the shared callback dispatcher reserved threads instead of the pool that all groups use. Some of its
+        // callbacks belong to groups that must never be delayed by other groups' state machines.
         World.Threads shared = pools.forGroup("callbacks", true);
         sharedCallbacks = newCallbacks(shared);
         peers = new MonitoredPeerRegistry(

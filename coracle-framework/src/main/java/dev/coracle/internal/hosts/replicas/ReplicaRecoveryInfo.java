@@ -39,8 +39,8 @@ public record ReplicaRecoveryInfo(
     }
 
     /**
-     * Returns whether the given members are too few for a majority in this replica's configuration. False if its voters
-     * are unknown.
+     * Returns whether the given members are too few for a majority in this replica's configuration. Returns false if
+     * the replica's voters are unknown.
      */
     public boolean lacksMajority(List<Long> members) {
         return Stream.of(voters, outgoing)

@@ -13,9 +13,8 @@ public final class Ticks {
     private final @Nullable Double phase;
 
     /**
-     * The number of ticks that a leader processes each time it wakes up, if its event loop shares a thread with other
-     * nodes. A value of 2 can delay a heartbeat by one tick, so 2 is used only if the election timeout is long enough
-     * to tolerate that delay.
+     * The number of ticks between a leader's wake-ups, if its event loop shares a thread with other nodes. It is 1 or
+     * 2. With 2, a heartbeat can be one tick late, so 2 is used only if the election timeout can tolerate that.
      */
     private final int leaderStride;
 
@@ -83,8 +82,8 @@ public final class Ticks {
     }
 
     /**
-     * Lets a leader's event loop sleep until its next heartbeat is due. Leaders in one process that have the same tick
-     * phase wake up at the same time, so that their heartbeats can be sent in one network frame.
+     * Lets a leader's event loop sleep until its next heartbeat is due. Leaders in one process whose ticks are aligned
+     * wake up at the same time, so that their heartbeats can be sent in one network frame.
      */
     public void restAsLeader() {
         setStride(leaderStride - Math.floorMod(Math.floorDiv(upToNanos, tickNanos), leaderStride));

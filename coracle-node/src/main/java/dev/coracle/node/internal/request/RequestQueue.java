@@ -60,9 +60,9 @@ public final class RequestQueue {
             request.fail(Failures.of(Failure.Kind.OVERLOADED, "the queue of " + capacity + " requests is full"));
             return;
         }
-        // If the node stopped while this request was being queued, the event loop may never see the request. So fail it
-        // here. The outcome of a proposal is unknown, because the event loop may also have taken it just before the
-        // stop.
+        // If the node stopped while this request was being queued, the event loop may never see the request, so fail it
+        // here. Report a proposal's outcome as unknown, because the event loop may have taken the proposal from the
+        // queue just before it stopped.
         if (lifecycle.hasStopped()) {
             request.fail(
                     request instanceof Request.Replicated<?>

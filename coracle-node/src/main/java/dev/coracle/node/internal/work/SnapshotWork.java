@@ -30,7 +30,7 @@ public sealed interface SnapshotWork {
     /** A result that the snapshot writer sends back to the event loop. */
     sealed interface Result {}
 
-    /** The result of a {@link Clean}, which tells whether its {@code wanted} snapshot is in the store. */
+    /** The result of a {@link Clean}. {@code found} tells whether the snapshot {@code Clean.wanted} is in the store. */
     record Cleaned(boolean found) implements Result {}
 
     /** The result of writing or verifying a snapshot. */
@@ -38,7 +38,7 @@ public sealed interface SnapshotWork {
         SnapshotMetadata snapshot();
     }
 
-    /** The result of a {@link Verify}, which tells whether the snapshot could be read. */
+    /** The result of a {@link Verify}. {@code readable} tells whether the snapshot could be read. */
     record Verified(SnapshotMetadata snapshot, boolean readable) implements Outcome {}
 
     /**

@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The part of {@code entities show} that comes from {@code EntityAdmin.inspectAsJson}. */
+/** An entity's state, tables, tasks and messages as JSON values, for the command {@code entities show}. */
 public final class EntityValues {
     private static final JsonMapper EXACT = JsonMapper.builder()
             .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
@@ -37,7 +37,7 @@ public final class EntityValues {
         return values;
     }
 
-    /** Returns values that only report why the leader could not provide them. */
+    /** Returns an instance without values, whose error message says why the leader could not provide them. */
     public static EntityValues unavailable(RaftException failure) {
         String text = String.valueOf(failure.getMessage());
         EntityValues values = new EntityValues();
@@ -73,7 +73,7 @@ public final class EntityValues {
         return table.put("moreRows", false);
     }
 
-    /** Adds the values to the JSON form of an entity's report, and returns that report. */
+    /** Adds the entity's values to the given JSON report, and returns that report. */
     ObjectNode addTo(ObjectNode report) {
         for (JsonNode timer : report.get("timers")) {
             ((ObjectNode) timer)
@@ -82,7 +82,7 @@ public final class EntityValues {
         return report.setAll(fields);
     }
 
-    /** Returns the tables, tasks and errors as lines of text. */
+    /** Formats the entity's tables and tasks, and any errors, as lines of text. */
     List<String> toLines() {
         List<String> lines = new ArrayList<>();
         for (Map.Entry<String, JsonNode> table : tables.properties()) {

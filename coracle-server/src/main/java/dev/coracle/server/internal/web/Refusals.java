@@ -21,8 +21,8 @@ final class Refusals {
     private Refusals() {}
 
     /**
-     * Adds the cross-site request check and the exception handlers. {@code served} is appended to the bodies of 404 and
-     * 405 responses.
+     * Adds the cross-site request check and the exception handlers. {@code served} describes the supported requests,
+     * and is appended to the bodies of 404 and 405 responses.
      */
     static void addTo(RoutesConfig routes, String served) {
         routes.beforeMatched(Refusals::refuseOtherSites);

@@ -43,7 +43,7 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
         return failed.handle((value, failure) -> failure).join();
     }
 
-    /** Completes this future with the outcome, and runs its callbacks. */
+    /** Completes this future with the result or failure in {@code outcome}, and runs this future's callbacks. */
     private void settle() {
         if (outcome.isCompletedExceptionally()) {
             super.completeExceptionally(failureOf(outcome));
@@ -53,9 +53,9 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
     }
 
     /**
-     * Returns the internal future that holds the result or failure. If that future is complete and no callbacks are
-     * waiting, this method also completes this future. Some inherited methods cannot be overridden, and would otherwise
-     * still see this future as incomplete.
+     * Returns the internal future that holds the result or failure. If the internal future is complete and no callbacks
+     * are waiting, first completes this future too. That is needed for the inherited methods that cannot be overridden,
+     * which look only at this future.
      */
     private CompletableFuture<T> observed() {
         if (outcome.isDone() && !super.isDone() && getNumberOfDependents() == 0) {
@@ -65,8 +65,9 @@ public final class StoreResultFuture<T> extends CompletableFuture<T> {
     }
 
     /**
-     * Completes this future if the outcome is known. The JDK calls this method before it adds a callback, so the
-     * callback then runs immediately, as with any completed future.
+     * Completes this future if its result or failure is already known. The JDK calls this method before it adds a
+     * callback. A callback that is added after the result is known therefore runs immediately, as with any completed
+     * future.
      */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {

@@ -42,7 +42,7 @@ final class WatchListenerExecutor implements Executor {
     }
 
     private void start(Runnable first) {
-        // One task runs the first step and then all queued steps. Submitting a new task for each step could fail if
+        // Keep this thread for the queued tasks too. Submitting each of them to the executor separately could fail if
         // memory runs out.
         callbacks.execute(() -> {
             for (Runnable step = first; step != null; step = next()) {

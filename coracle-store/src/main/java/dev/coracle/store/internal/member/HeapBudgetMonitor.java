@@ -25,9 +25,9 @@ final class HeapBudgetMonitor {
     private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The shortened interval between requests for the members' heap sizes. It applies in two cases. The first is that
-     * some member has not been asked yet. The second is that {@link #URGENT_BYTES} have been written since the last
-     * request; a member with a smaller heap may have started in the meantime.
+     * The shortened interval between requests for the members' heap sizes. It applies while some member has not been
+     * asked yet. It also applies once {@link #URGENT_BYTES} have been written to the store since the last request,
+     * because a member with a smaller heap may have started in the meantime.
      */
     private static final long URGENT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -102,8 +102,8 @@ final class HeapBudgetMonitor {
     }
 
     /**
-     * Passes the members' current heap budgets to the {@code HeapAdmissionGate}. Returns whether all members have been
-     * asked for their heap sizes.
+     * Tells the {@code HeapAdmissionGate} how much heap the store may use on each member. Returns whether all members
+     * have been asked for their heap sizes.
      */
     private boolean updateBudgets() {
         List<Member> members = raft.members();

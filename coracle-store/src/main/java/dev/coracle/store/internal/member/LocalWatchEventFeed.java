@@ -45,8 +45,8 @@ public final class LocalWatchEventFeed {
     private final Deque<StoreState> kept = new ArrayDeque<>();
 
     /**
-     * The number of states added to {@code kept} since the last sweep. The next sweep retains these states and releases
-     * the older ones.
+     * The number of store states added to {@code kept} since the last periodic cleanup. The next cleanup retains these
+     * states and releases the older ones.
      */
     private int fresh;
 

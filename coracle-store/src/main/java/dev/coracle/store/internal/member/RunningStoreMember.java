@@ -72,8 +72,8 @@ public final class RunningStoreMember implements StoreConnection {
     }
 
     /**
-     * Returns a copy of the given runtime environment that uses threads reserved for the store. With these threads, the
-     * application's callbacks cannot delay the completion of the store's futures.
+     * Returns a copy of the given runtime environment that uses threads reserved for the store. The application's
+     * callbacks never occupy those threads, and so cannot delay the store's futures.
      */
     public static World reserved(World world) {
         return new World(

@@ -6,9 +6,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Speeds up the search in a key tree's node with <em>hints</em>: one array that holds the keys' common prefix and the
- * next eight bytes of each key. The keys themselves are scattered over the heap, so reading each one would be a cache
- * miss.
+ * Speeds up the search for a key within one node of the key tree. The node's <em>hints</em> are a single array that
+ * holds the keys' common prefix, followed by the next eight bytes of each key. Searching that array avoids a cache miss
+ * for each key, since the keys themselves are scattered over the heap.
  */
 final class KeyTreeSearchHints {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
@@ -31,8 +31,8 @@ final class KeyTreeSearchHints {
     }
 
     /**
-     * Returns a node's updated search hints after the key at {@code place} was inserted or removed. The other keys are
-     * read only if their common prefix may have changed.
+     * Returns a tree node's updated array of search hints, after the key at position {@code place} was inserted or
+     * removed. The array is rebuilt from all keys only if their common prefix may have changed.
      */
     static byte[] afterChange(byte[] hints, int countBefore, byte[][] keys, int place) {
         int prefix = hints.length - countBefore * Long.BYTES;

@@ -18,7 +18,10 @@ public final class ReadAndConditionExecutor {
     /** The maximum size of the entries in a reply that must fit in a network frame. */
     static final long MAX_RESULT_BYTES = 8 << 20;
 
-    /** The target size of a page of entries or events. A page ends with the first entry that exceeds it. */
+    /**
+     * The target size of a page of entries or events, in bytes. The entry that makes a page exceed this size is the
+     * page's last.
+     */
     static final long PAGE_BYTES = 1 << 20;
 
     /** The maximum number of keys that one request may examine. */
@@ -118,8 +121,8 @@ public final class ReadAndConditionExecutor {
     }
 
     private List<KeyValue> sorted(Collection<KeyValue> span, Op.Get get) {
-        // Count an estimated number of comparisons toward the request's work limit, because the actual number may
-        // differ between members' JDKs.
+        // Sorting counts toward the request's work limit, which must give the same outcome on all members. Estimate the
+        // number of comparisons, because the actual number may depend on the JDK.
         long comparisons =
                 get.sort() == Op.Get.Sort.VALUE ? Integer.SIZE - Integer.numberOfLeadingZeros(span.size()) : 0;
         if (comparisons == 0) {
@@ -148,10 +151,9 @@ public final class ReadAndConditionExecutor {
     }
 
     /**
-     * Returns the first {@code limit + 1} entries that pass the request's filters, without sorting the remaining
-     * entries. This optimization exists because etcd's clients make such a request for a lock's queue whenever the lock
-     * gets a new holder. Entries that the filters reject still count toward the limit on examined keys, exactly as with
-     * a full sort.
+     * Returns the first {@code limit + 1} entries in the given order that pass the request's filters. This avoids a
+     * full sort for the request that etcd's clients make whenever a lock gets a new holder. Entries that the filters
+     * reject still count toward the limit on examined keys, exactly as with a full sort.
      */
     private List<KeyValue> firstPassing(Collection<KeyValue> span, Op.Get get, Comparator<KeyValue> order) {
         PriorityQueue<KeyValue> lastFirst = new PriorityQueue<>(order.reversed());

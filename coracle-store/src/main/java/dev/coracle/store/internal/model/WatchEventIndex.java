@@ -15,16 +15,25 @@ import java.util.List;
  * large number of watches would fall further behind under load, until their revisions were compacted.
  */
 final class WatchEventIndex {
-    /** The number of revisions in a block. A block's first revision is a multiple of this number. */
+    /**
+     * The number of consecutive revisions that one index covers (a block). A block's first revision is a multiple of
+     * this number.
+     */
     static final int REVISIONS = 256;
 
-    /** A block with more events than this is not indexed, because sorting would delay the reading thread too long. */
+    /**
+     * The maximum number of events in one index. With more events the index stays empty, because sorting them would
+     * delay the reading thread too long.
+     */
     private static final int MAX_EVENTS = 8192;
 
-    /** The events, sorted by key. Empty if the block has too many events to index. */
+    /** The events of the indexed revisions, sorted by key. Empty if there are too many events to index. */
     private final List<Event> byKey = new ArrayList<>();
 
-    /** Indexes {@code count} revisions of one block, from {@code first} on. The history must have all of them. */
+    /**
+     * Indexes {@code count} revisions, starting at {@code first}. They must all be in the history, and in one aligned
+     * range of {@code REVISIONS} revisions.
+     */
     WatchEventIndex(RevisionHistory history, long first, int count) {
         for (long revision = first; revision < first + count; revision++) {
             List<Event> events = history.eventsAt(revision);
@@ -38,8 +47,8 @@ final class WatchEventIndex {
     }
 
     /**
-     * Returns a bit set with one bit per revision of this block. A set bit means that the revision certainly has no
-     * event in the key range.
+     * Returns a bit set of the revisions that certainly have no event in the key range. A revision's bit is at position
+     * {@code revision % REVISIONS}.
      */
     BitSet untouched(Span span) {
         BitSet untouched = new BitSet(REVISIONS);

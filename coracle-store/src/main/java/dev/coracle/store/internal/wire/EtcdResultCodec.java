@@ -175,8 +175,8 @@ public final class EtcdResultCodec {
     }
 
     /**
-     * A codec for etcd's responses to key operations. It can write any kind of response, but reads only the kind given
-     * to its constructor. A kind is identified by its field number in etcd's {@code ResponseOp} message.
+     * A codec for etcd's responses to key operations. It writes any kind of response, but reads only the kind that is
+     * passed to the constructor. {@code kind} is that response's field number in etcd's {@code ResponseOp} message.
      */
     private static final class ResponseCodec extends Codec<Result> {
         private final int kind;

@@ -29,12 +29,13 @@ import java.util.TreeMap;
  * Numbers are big-endian, and lists and byte strings begin with a 32-bit length.
  *
  * <pre>
- * "CSTO", version 1, cluster id, the two limits, advertisements, leases,
+ * "CSTO", version 1, cluster ID, state size limit, history size limit, members' published strings, leases,
  * oldest revision, whether it is compacted, its keys, its events, the events of each later revision
  * </pre>
  *
- * <p>The framework's {@code PostRestoreRevisionEntryBuilder} has its own parser for this format, up to the oldest revision, since the
- * tools run without the store's classes. Change both together; {@code SmallRevisionsTest} checks that they agree.
+ * <p>The framework's {@code PostRestoreRevisionEntryBuilder} has its own parser for the fields up to the oldest
+ * revision, because the tools run without the store's classes. Change both parsers together; {@code SmallRevisionsTest}
+ * checks that they agree.
  */
 public final class StoreSnapshotFormat {
     private static final int MAGIC = 0x4353544f;
@@ -160,7 +161,7 @@ public final class StoreSnapshotFormat {
             for (int i = keys; i > 0; i--) {
                 readEntry(in);
             }
-            // Skip the events of the oldest revision. The keys counted above already include their changes.
+            // Skip the events of the oldest revision, because the key count read above already reflects them.
             readGrowth(in);
             int later = in.readInt();
             for (int i = 0; i < later; i++) {
@@ -241,8 +242,8 @@ public final class StoreSnapshotFormat {
         List<Event> first = new ArrayList<>();
         for (int i = in.readInt(); i > 0; i--) {
             KeyValue entry = readEntry(in);
-            // To save memory, share the KeyValue object that the keyspace already has. A deleted key (version 0) has no
-            // such object.
+            // To save memory, let the event reuse the keyspace's KeyValue object. The keyspace has no object for a
+            // deleted key (version 0).
             first.add(new Event(
                     entry.version() == 0 ? entry : Objects.requireNonNullElse(keys.get(entry.key()), entry), null));
         }

@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
- * A simulated bank with one account in each Raft group. Customers pay immediately or through a timer, and retry their
- * requests with idempotency keys.
+ * A simulated bank with one account in each Raft group. Customers make immediate and scheduled payments, and retry
+ * their requests with idempotency keys.
  */
 public final class Bank implements Business {
     private static final String SHARDS = "accounts";

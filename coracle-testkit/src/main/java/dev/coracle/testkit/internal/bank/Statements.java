@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Simulates the external system that receives the bank's events. It stores the events, and drops any event whose ID is
- * not higher than the last one from the same source, as Coracle's manual recommends. The {@link Audit} synchronizes all
- * access.
+ * Simulates the external system that receives and stores the bank's events. As Coracle's manual recommends, it drops an
+ * event as a duplicate if the event's ID is not higher than the last ID from the same source. Not thread-safe; the
+ * {@link Audit} synchronizes all access.
  */
 final class Statements {
     private record Stored(String source, Booking line) {}
@@ -53,9 +53,9 @@ final class Statements {
                                 + event.id());
             }
         } else if (ledger.isCurrent(author)) {
-            // The receiver drops this event as a duplicate, because its ID is not higher than the last one. Do not
-            // count it as delivered, unless it comes from an earlier incarnation of the group and a restore has brought
-            // it back.
+            // The receiver drops this event as a duplicate, because its ID is not higher than the last ID received. Do
+            // not count the event as delivered. Only events that a restore has brought back from an earlier incarnation
+            // of the group skip this branch.
             return;
         }
         if (author.name.equals(event.group())) {
@@ -70,8 +70,8 @@ final class Statements {
     }
 
     /**
-     * Checks the last event ID that a restore or recovery reported for a group, and returns the violations. The events
-     * of bookings that survived must not come after that ID. The events of bookings that were lost must come after it.
+     * Checks the last event ID that a restore or recovery reported for a group, and returns the violations. The event
+     * of a booking that survived must have at most that ID. The event of a lost booking must have a higher ID.
      */
     List<String> auditLastEvent(Life life) {
         LastEvent last = life.lastEvent;

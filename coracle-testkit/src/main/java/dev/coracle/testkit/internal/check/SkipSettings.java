@@ -74,9 +74,9 @@ public final class SkipSettings {
     }
 
     /**
-     * Configures a starting host to skip the log entries whose commands are known to throw. Unlike {@code configure},
-     * this method does not first check the cluster ID in the data directory, because a host's directory does not record
-     * the group's cluster ID.
+     * Configures a starting multi-group host to skip the log entries whose commands are known to throw. Unlike
+     * {@code configure}, this method does so whichever cluster the data directory belongs to, because a host's
+     * directory does not record the group's cluster ID.
      */
     public void configureHost(Host host, Consumer<String> skipEntry) {
         give(host, List.copyOf(indexes.values()), skipEntry);

@@ -68,8 +68,8 @@ public abstract class Gateway<C, R> {
     }
 
     /**
-     * Proposes a command through the given proposer. While the client's process is paused, {@code proposer} is not
-     * called and the proposal waits.
+     * Proposes a command through the proposer that {@code proposer} supplies. If the client's process is paused, both
+     * steps wait until it resumes.
      */
     public CompletableFuture<R> propose(Class<?> type, Supplier<Proposer<C, R>> proposer, C command) {
         return usesDefaultTimeout()
@@ -162,8 +162,8 @@ public abstract class Gateway<C, R> {
         private final RaftClient<C, R> client;
 
         /**
-         * Creates a gateway that uses a client opened by {@code remote}, and reports the outcome of each call to
-         * {@code remote}.
+         * Creates a gateway that uses a client opened by {@code remote}. The gateway tells {@code remote} how each call
+         * has ended.
          */
         public Remote(
                 CallTracker calls,

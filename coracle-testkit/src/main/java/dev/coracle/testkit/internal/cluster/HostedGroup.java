@@ -54,7 +54,10 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     private final Map<RaftHostProcess, String> problems = new HashMap<>();
     private long groupId;
 
-    /** The listener that receives each new state machine if the state machine checker is disabled; otherwise null. */
+    /**
+     * The listener that receives each new state machine. It is null unless {@code runUnchecked} has disabled the state
+     * machine checker.
+     */
     private @Nullable ObjIntConsumer<StateMachine<C, R>> atUncheckedStart;
 
     /** The replication factors that the hosts may be configured with. 0 means a replica on every host. */
@@ -88,8 +91,8 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
     }
 
     /**
-     * Checks the claim that a host has been removed. Reports a violation if every replica of this group still regards
-     * the host as a voter.
+     * Checks that a host that was reported as removed is really gone. Reports a violation if every replica of this
+     * group still regards the host as a voter.
      */
     void checkRemoved(long hostId) {
         if (unremovedVoters().stream().anyMatch(id -> (id & 0xffff_ffffL) == hostId)) {
@@ -105,7 +108,10 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
         return name + " ";
     }
 
-    /** Called when a replica starts, with its new state machine. Returns the wrapper that the replica is to run. */
+    /**
+     * Called when a replica starts. Returns the state machine that the replica must run: {@code machine}, usually
+     * wrapped in a checker.
+     */
     StateMachine<C, R> onStart(int host, World.Replica replica, StateMachine<C, R> machine) {
         replicas.put(host, replica);
         groupId = replica.groupId();
@@ -301,8 +307,9 @@ public final class HostedGroup<C, R extends @Nullable Object> extends RaftGroup<
      */
     public boolean isCaughtUpOn(List<Integer> hosts) {
         if (replicaCounts.stream().anyMatch(count -> count > hosts.size())) {
-            // The given hosts are fewer than the replication factor. A host that is being removed then keeps its
-            // replica, because no other host can take the replica over. So consider the replicas on all hosts.
+            // There are fewer given hosts than the replication factor. In that case, a host that is being removed keeps
+            // its replica, because no other host can take it over. So check the replicas on all hosts, not only on the
+            // given ones.
             List<Integer> all =
                     among(IntStream.range(0, processes.hosts()).boxed().toList());
             if (all.containsAll(hosts) && isCaughtUpOnAll(all)) {

@@ -83,8 +83,8 @@ public final class StoreProcess implements UserProcess {
 
     @Override
     public void expectEnd(String call, Duration limit, CompletableFuture<?> outcome) {
-        // The call measures its timeout on this process's clock. CallTracker tolerates a clock that is 10% slow, but a
-        // store client's clock may be even slower. So add 10% to the time limit.
+        // The call measures its timeout on this process's clock, which may run slow. CallTracker allows for a clock
+        // that is 10% slow, but a store client's clock may be even slower. So allow another 10%.
         calls.watch(process, call, Duration.ofNanos(limit.toNanos() / 10 * 11), outcome);
     }
 

@@ -48,8 +48,8 @@ public final class ProcessFaults {
             }
             case SLOW_MACHINE -> {
                 machine.setSlowMachine(random.nextLong(3 * Timing.ELECTION_NANOS));
-                // The overloaded flag is deliberately not cleared by the repair, because all guarantees must also hold
-                // on an overloaded host.
+                // The repair below deliberately leaves the host overloaded, because all guarantees must also hold on an
+                // overloaded host.
                 machine.setOverloaded(true);
                 timer.repairLater(random, () -> machine.setSlowMachine(0));
                 yield true;

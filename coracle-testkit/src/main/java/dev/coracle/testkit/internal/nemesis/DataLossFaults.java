@@ -181,9 +181,9 @@ public final class DataLossFaults {
     }
 
     /**
-     * Asks for permission to damage the disk of a host. Returns true if a member runs there and the cluster can survive
-     * losing all of that member's data. The disk then counts as damaged, so that no other fault destroys a second disk
-     * at the same time.
+     * Reserves a host's disk for a fault that damages it. Returns true if a member runs on the host and the cluster can
+     * survive losing all of that member's data. The disk then counts as damaged, so that no other fault destroys a
+     * second disk at the same time.
      */
     boolean reserveForDamage(int host) {
         long id = cluster.runningId(host);

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Reports {
     /**
-     * Called before a change to a group. From now on the change may take effect, possibly more than once. Each group
-     * has at most one change in progress.
+     * Called before the operator creates, deletes, restores or recovers a group. From now on this change may take
+     * effect, possibly more than once. Each group has at most one change in progress.
      */
     void beforeChange(String group, Change change);
 
@@ -24,26 +24,26 @@ public interface Reports {
     void afterChange(String group);
 
     /**
-     * Called when a group has been deleted. {@code dropped} is its final effects status, or null if no effects were
-     * pending.
+     * Called when a group has been deleted. {@code dropped} describes the pending events, messages and timers that were
+     * lost, or is null if there were none.
      */
     void onDeleted(String group, @Nullable EffectsStatus dropped);
 
     /**
-     * Called when a group has been deleted but its dropped effects are unknown, because the deletion could not
-     * determine them or its response was lost.
+     * Called when a group has been deleted, but it is unknown which of its events, messages and timers were lost.
+     * Either the deletion could not determine that, or its response was lost.
      */
     void onDeletedInDoubt(String group);
 
     /**
-     * Called when a restore or recovery reports the ID of the last event that survived in a group. This call precedes
-     * {@link #afterChange}.
+     * Called when a restore or recovery of a group reports the ID of the group's last surviving event. This call
+     * precedes {@link #afterChange}.
      */
     void onLastEvent(LastEvent last);
 
     /**
-     * Called before the operator deploys a deliberately faulty application release. The operator makes no changes to
-     * groups until {@link #afterTrial} has been called.
+     * Called before the operator deploys a deliberately faulty application release. No group is created, deleted,
+     * restored or recovered until {@link #afterTrial} has been called.
      */
     void beforeTrial();
 
@@ -64,15 +64,12 @@ public interface Reports {
     void onClusterLost(Backup backup);
 
     /**
-     * Called when the cluster reports two groups that disagree on the messages between them. Neither group has a change
-     * in progress.
+     * Called when the cluster reports that two groups disagree on which messages were delivered between them. Neither
+     * group is being created, deleted, restored or recovered.
      */
     void onGap(Gap gap);
 
-    /**
-     * Called when the operator's check for lost messages between groups was incomplete, because some of the groups have
-     * been deleted.
-     */
+    /** Called when the operator could not check all groups for lost messages, because some groups have been deleted. */
     void onGoneGroups();
 
     void beforeRelease(String group);

@@ -13,7 +13,7 @@ import java.util.function.Function;
 
 /** The simulated or real machines on which the hosts run. Machines are numbered from 0. */
 public interface Site {
-    /** Starts a host. */
+    /** The code that starts a host on a machine. */
     interface Program {
         RaftHost start(World world) throws StartException, StorageException;
     }

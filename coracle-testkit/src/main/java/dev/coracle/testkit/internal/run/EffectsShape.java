@@ -39,10 +39,10 @@ interface EffectsShape {
     /** Returns the administrative API for a group's effects. Its calls run in the remote client's process. */
     EffectsControl control(int group);
 
-    /** Discards the clients that may have connected to a different cluster. */
+    /** Closes the remote clients, for example because a restore has replaced the cluster that they know. */
     void discardClients();
 
-    /** Starts a backup while the load continues. Does nothing if this kind of cluster does not use such backups. */
+    /** Starts a backup while the clients keep sending requests. Does nothing for a cluster of standalone members. */
     default void backUp(int host) {}
 
     /**

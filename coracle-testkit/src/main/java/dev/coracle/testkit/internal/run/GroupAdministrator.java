@@ -91,8 +91,8 @@ final class GroupAdministrator {
     void backUp(HostedGroup<?, ?> group, int host) {
         HostClient client = remote.get();
         RaftHost local = Objects.requireNonNull(cluster.host(host));
-        // A group that has never had an election may not exist yet. In that case use only backupGroup, because the
-        // other two calls reject an unknown group name as an invalid argument.
+        // A group that has never had an election may not exist yet. In that case use only backupGroup, because both
+        // backup() methods reject an unknown group name as an invalid argument.
         int way = group.elections() == 0 ? 0 : random.nextInt(3);
         String call = List.of("HostClient.backupGroup/2", "HostClient.backup/2", "RaftHost.backup/2")
                 .get(way);

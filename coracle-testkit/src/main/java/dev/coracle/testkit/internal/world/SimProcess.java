@@ -97,7 +97,7 @@ public final class SimProcess {
      */
     private @Nullable Runnable pinCode;
 
-    /** The name of the group whose state machine runs the injected bug in the field {@code pinCode}. */
+    /** The name of the group whose state machine is affected by the injected bug, {@code pinCode}. */
     private String harmedGroup = "";
 
     /** The state machine's thread if that thread is now blocked in {@link #hang}; otherwise null. */
@@ -207,9 +207,11 @@ public final class SimProcess {
     }
 
     /**
-     * Prepares this process for a simulated application bug. From now on, the state machine of a group may block in {@link #hang}.
+     * Injects a simulated application bug into the given group's state machine, which may from now on block in
+     * {@link #hang}.
      *
-     * @param atPin runs whenever the state machine begins a snapshot, checkpoint or digest; may throw or hang
+     * @param atPin the bug. It runs whenever the state machine begins a snapshot, checkpoint or digest, and may throw
+     *     or hang
      */
     public void allowHarm(String group, Runnable atPin) {
         harmedGroup = group;

@@ -71,7 +71,7 @@ final class Call extends CompletableFuture<byte[]> {
         maxBytes = maxBytes(request);
     }
 
-    /** Returns an upper bound for a request's size in a frame, whether or not it is part of a bundle. */
+    /** Returns an upper bound on a request's size in a frame, whether the request is sent alone or in a batch. */
     static int maxBytes(CallRequest request) {
         return 2 * CallPart.OVERHEAD_BYTES
                 + 3 * request.clusterKind().length()

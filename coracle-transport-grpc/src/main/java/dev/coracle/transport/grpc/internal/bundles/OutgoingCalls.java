@@ -108,7 +108,7 @@ public final class OutgoingCalls {
 
     private final Window window = new Window();
 
-    /** The maximum size of a bundle, or 0 if the node does not accept bundles. */
+    /** The maximum size of a batch of requests (a bundle) in bytes, or 0 if the remote node accepts no bundles. */
     private int maxBundleBytes;
 
     private long lastNumber;
@@ -154,7 +154,8 @@ public final class OutgoingCalls {
     }
 
     /**
-     * Enables bundles, because the node has announced that it accepts them in frames of up to {@code maxFrameBytes}.
+     * Enables sending requests in batches (bundles). Called when the remote node has announced that it accepts bundles
+     * of up to {@code maxFrameBytes}.
      */
     public synchronized void allowBundles(long maxFrameBytes) {
         maxBundleBytes = (int) Math.max(CallPart.FRAME_BYTES, Math.min(maxFrameBytes, MAX_BUNDLE_BYTES));
@@ -233,8 +234,8 @@ public final class OutgoingCalls {
             }
             sendFrame();
         } finally {
-            // Always allow the next frame to be sent. If sending threw an error, the requests in the failed frame need
-            // no cleanup here, because they time out at their deadlines.
+            // Clear the flag even if sending has thrown, so that later frames can be sent. The requests in a failed
+            // frame need no cleanup, because they time out at their deadlines.
             synchronized (this) {
                 sending = false;
             }
@@ -320,7 +321,7 @@ public final class OutgoingCalls {
 
     // ---- replies
 
-    /** Checks whether all the given responses are for requests that were sent in bundles. */
+    /** Checks whether all the given responses are for requests that were sent in batches (bundles). */
     public synchronized boolean answersBundles(List<CallPart> replies) {
         long checked = 0;
         for (CallPart reply : replies) {
@@ -374,8 +375,8 @@ public final class OutgoingCalls {
                     complete(call, replies.get(i));
                 }
             }
-            // Remove the bundles from the send window only after the callbacks have run, so that the new requests of
-            // those callbacks can share the next bundle.
+            // Count the answered batches as in flight until the callbacks have run. New requests that the callbacks
+            // make are then queued, and sent together in the next batch.
             synchronized (this) {
                 answered.forEach(window::remove);
             }
@@ -399,7 +400,7 @@ public final class OutgoingCalls {
         // Retire the connection if it leads to another cluster, unless the node is a multi-group host. A host reports
         // "other cluster" for any group that it does not run, and the connection is still needed for its other groups.
         if (failure.isOtherCluster() && !servesManyGroups) {
-            // A new connection resolves the host name again, and may then reach the right cluster.
+            // Replace the connection. The new one resolves the host name again, and may reach the right cluster.
             link.retire();
         }
         call.completeExceptionally(failure);

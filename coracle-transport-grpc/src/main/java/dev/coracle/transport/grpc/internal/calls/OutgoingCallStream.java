@@ -23,8 +23,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client side of a frame connection that carries requests to one node, many per frame. The client keeps using gRPC
- * until the node has acknowledged the stream. A stream that failed or became idle is never reused.
+ * The client side of a connection that sends requests to one node in Coracle's own protocol, many per frame. Until the
+ * node has accepted this stream, the client sends its requests through gRPC. A stream that failed or became idle is
+ * never reused.
  */
 final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements OutgoingCalls.Link {
     /** The delay before a new stream is tried, if the node did not accept this one. */
@@ -108,9 +109,9 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     }
 
     /**
-     * Sends a request. Its future completes on a pool of {@link NetworkThreads}, and may be cancelled.
+     * Sends a request. The returned future completes on one of the {@link NetworkThreads}, and may be cancelled.
      *
-     * @return null if the stream has ended since {@link #isOpen}, and the request was not sent
+     * @return null if the request was not sent, because the stream has ended since the caller checked {@link #isOpen}
      */
     @Nullable
     CompletableFuture<byte[]> call(CallRequest request, Duration timeout, boolean inBundle) {
@@ -148,8 +149,8 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     }
 
     /**
-     * Handles a connection that seems to be dead, by retiring it and also discarding the gRPC channel to the same
-     * address. Whatever broke this connection, such as a firewall, has probably broken that channel as well.
+     * Stops using this connection, which seems to be dead. Also discards the gRPC channel to the same address, because
+     * whatever broke this connection, such as a firewall, has probably broken that channel as well.
      */
     @Override
     public void onSilence() {

@@ -31,7 +31,10 @@ public final class RequestDispatcher {
     /** A trailer by which a node offers to accept requests in frames ({@link FrameConnection#CALLS}). */
     static final Metadata.Key<String> FRAMES = Metadata.Key.of("coracle-frames", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** A header added locally to a call that must be refused because the handlers' queue is too long. */
+    /**
+     * A header that this server adds to an incoming call to mark it for refusal, because too many calls are queued for
+     * the handlers.
+     */
     public static final Metadata.Key<String> BUSY = Metadata.Key.of("coracle-busy", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final Status TOO_MANY_BYTES = Status.RESOURCE_EXHAUSTED.withDescription(
@@ -94,13 +97,16 @@ public final class RequestDispatcher {
          */
         void doneOrRetry(Payload response, Duration timeout);
 
-        /** Marks the request as long-running; see {@link CallHandler.Responder#waits}. */
+        /**
+         * Signals that the response may take a long time, so that the other responses in its batch need not wait for
+         * it.
+         */
         void waits();
 
         /** Reports that the request was not executed. */
         void refused(Status status);
 
-        /** Reports an unknown outcome. */
+        /** Reports that the request has failed, and may or may not have been executed. */
         void failed(Status status);
     }
 
@@ -125,7 +131,7 @@ public final class RequestDispatcher {
          */
         void ended(Status status, @Nullable Payload response, boolean refused, Runnable release);
 
-        /** Called if the request may take a long time to complete. */
+        /** Called when the handler signals that the response may take a long time. */
         default void waits() {}
     }
 

@@ -134,7 +134,10 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         }
     }
 
-    /** Returns a message's array for reuse by a later frame. The caller must keep no reference to it. */
+    /**
+     * Hands a received message's array back to the connection, for reuse by a later frame. The caller must keep no
+     * reference to the array.
+     */
     public void recycle(byte[] message) {
         connection.recycle(message);
     }
@@ -161,8 +164,8 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
         if (ended) {
             executor.execute(listener::onComplete);
         } else {
-            // Try to send the reason to the remote caller. It arrives if the connection is being closed because of a
-            // malformed frame, and is lost if the connection is broken.
+            // Try to tell the remote caller why the connection is closing. This works after a malformed frame, but not
+            // if the connection is broken.
             close(Status.INVALID_ARGUMENT.withDescription(reason), new Metadata());
             executor.execute(listener::onCancel);
         }

@@ -111,8 +111,8 @@ public final class PeerAdmission {
     }
 
     /**
-     * Returns the error message for a connection between a multi-group host and a single-group member, from the
-     * viewpoint of the side that was called.
+     * Returns the error message with which a multi-group host refuses a connection from a single-group member, or vice
+     * versa.
      */
     public static String otherSort(boolean hostWasCalled) {
         return (hostWasCalled

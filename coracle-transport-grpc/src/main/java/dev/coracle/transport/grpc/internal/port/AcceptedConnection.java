@@ -13,7 +13,7 @@ public record AcceptedConnection(AcceptedSocket socket, ConnectionLimit.Place pl
      */
     public static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("coracle-visitor");
 
-    /** The remote address and TLS session in the attributes of a call. */
+    /** Extracts the remote address and the TLS session from the attributes of a gRPC call. */
     public static Connection describe(Attributes attributes) {
         return new Connection(
                 attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR), attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));

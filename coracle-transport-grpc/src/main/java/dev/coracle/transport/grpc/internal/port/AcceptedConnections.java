@@ -13,7 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** The open connections of a port. As a filter, it adds the {@link AcceptedConnection} to gRPC's call attributes. */
+/**
+ * The open connections of a port. This class is also a gRPC transport filter, which adds each call's
+ * {@link AcceptedConnection} to the call's attributes.
+ */
 public final class AcceptedConnections extends ServerTransportFilter {
     private record Endpoints(
             @Nullable SocketAddress local, @Nullable SocketAddress remote) {}
@@ -31,7 +34,10 @@ public final class AcceptedConnections extends ServerTransportFilter {
         limit = new ConnectionLimit(maxConnections);
     }
 
-    /** Checks whether the port should pause accepting connections; see {@link ConnectionLimit#isBacklogged}. */
+    /**
+     * Checks whether the port should stop accepting connections until evicted connections have released their file
+     * descriptors.
+     */
     boolean isBacklogged() {
         return limit.isBacklogged();
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * called while the lock is held.
  */
 public final class PendingReplies {
-    /** Queries are postponed while this many bytes are queued on their connection. */
+    /** The size of a connection's unsent responses, in bytes, at which further queries are postponed. */
     private static final int WINDOW_BYTES = 4 << 20;
 
     /**
@@ -114,8 +114,8 @@ public final class PendingReplies {
     }
 
     /**
-     * Postpones a query if too many bytes are already queued on the connection, and returns true if it did. In that
-     * case the caller must call {@link #ended} when the query completes.
+     * Postpones a query if the connection already has too many bytes of unsent responses. Returns true if the query was
+     * postponed, in which case the caller must call {@link #ended} when the query completes.
      */
     public synchronized boolean maybePostpone(Query query, int sizeBytes, boolean reserved, Duration timeout) {
         boolean overtakes = !postponed.isEmpty() && !retrying.contains(query);

@@ -130,9 +130,9 @@ public abstract class OutgoingSnapshot {
         } catch (StorageException e) {
             String failure = "the snapshot could not be opened: " + e.getMessage();
             if (config.host && wasQueued) {
-                // While this transfer was queued, its snapshot was probably replaced by a newer one. Fail without the
-                // usual delay. A delay would hold up the other queued transfers, whose snapshots could then be replaced
-                // too.
+                // The snapshot was probably replaced by a newer one while this transfer was queued. Fail immediately.
+                // The usual delay after a failure would hold up the other queued transfers, whose snapshots could then
+                // be replaced too.
                 end(failure);
             } else {
                 endAfterPause(failure);

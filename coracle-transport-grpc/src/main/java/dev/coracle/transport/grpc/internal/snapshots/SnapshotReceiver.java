@@ -209,8 +209,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         watchAnew(SlowDisk.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         if (ended) {
-            // The call may have ended while retry() was running, before the transfer was attached. In that case the
-            // transfer must be released here.
+            // The gRPC call ended while retry() was running. Its cleanup may have run before this receiver had the
+            // transfer, so release the transfer here.
             release(false);
         } else {
             call.request(1);

@@ -85,8 +85,8 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
     }
 
     /**
-     * Checks whether the artifacts of one library have different versions. If the version of {@code grpc-netty} is
-     * unknown, Coracle's own is assumed.
+     * Checks whether the gRPC artifacts, or the Netty artifacts, have mixed versions. If the version of
+     * {@code grpc-netty} is unknown, assumes the version that Coracle depends on.
      */
     boolean isMixed() {
         return isGrpcMixed() || Set.copyOf(netty.values()).size() > 1;
@@ -108,8 +108,8 @@ record LibraryVersions(Map<String, String> grpc, Map<String, String> netty) {
 
     private String remedy() {
         String grpcBom = isGrpcOurs() ? "" : bom("io.grpc", "grpc-bom", newest(GRPC, grpc));
-        // Recommend a Netty BOM only if the Netty versions are mixed, or if Netty differs from Coracle's version and
-        // mixed gRPC versions cannot explain the failure.
+        // Recommend a Netty BOM in two cases: the Netty artifacts have mixed versions, or Netty's version is not the
+        // one that Coracle depends on. Skip the second case if mixed gRPC versions already explain the failure.
         boolean nettyInDoubt = Set.copyOf(netty.values()).size() > 1
                 || (!isGrpcMixed() && !netty.values().stream().allMatch(NETTY::equals));
         String boms = grpcBom + (nettyInDoubt ? bom("io.netty", "netty-bom", newest(NETTY, netty)) : "");
