@@ -60,8 +60,7 @@ public interface Codec<T extends @Nullable Object> {
     interface Leveled<T> extends Codec<T> {
         /**
          * Returns the minimum {@linkplain MemberReport#formatLevel format level} (data format version) that a member
-         * needs to apply the command. If that level is lower than 5, this method returns 0 instead. This method must be
-         * fast.
+         * needs to apply the command, or 0 if the command needs no level above 4. This method must be fast.
          */
         int levelOf(T command);
     }
@@ -79,7 +78,8 @@ public interface Codec<T extends @Nullable Object> {
     }
 
     /**
-     * A codec that can describe its schema (shape), so that an older version can skip new fields anywhere in a result.
+     * A codec that can describe its schema, which is also called its shape. Given the writer's schema, an older reader
+     * can skip unknown fields anywhere in a result.
      *
      * @param <T> the type of the values
      */

@@ -18,14 +18,14 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
     /** The placeholder for a standalone member, an unresponsive host, or a host that is too old to report counts. */
     public static final GroupCounts UNKNOWN = new GroupCounts(-1, 0, 0, 0, 0, 0);
 
-    /** Returns true if a host reported these counts, and false for {@link #UNKNOWN}. */
+    /** Returns true if these are real counts, and false if they are the placeholder {@link #UNKNOWN}. */
     public boolean isKnown() {
         return groups >= 0;
     }
 
     /**
-     * Returns the number of groups that have no working leader, and whose requests therefore fail. If any host
-     * responded without replica counts, the result includes only the groups whose leader is known to be stalled.
+     * Returns the number of groups that cannot serve requests because they have no leader or their leader is stalled.
+     * If any host responded without replica counts, only the groups with a stalled leader are counted.
      *
      * @param reports the reports of all hosts
      */
@@ -43,8 +43,8 @@ public record GroupCounts(int groups, int leading, int stalled, int leaderless, 
             stalled += counts.stalled;
             withoutLeader += counts.leaderless + counts.stopped;
         }
-        // The hosts report at different times, so during a leadership transfer it is possible that no host reports
-        // leading the group. To avoid counting such a group, cap the result at the number of replicas that know no
+        // The hosts report at different times, so during a leadership transfer no host may report leading a healthy
+        // group. To avoid counting that group, never count more leaderless groups than there are replicas that know no
         // leader.
         return stalled + (complete ? Math.min(withoutLeader, Math.max(0, groups - led)) : 0);
     }

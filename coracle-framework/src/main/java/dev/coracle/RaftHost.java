@@ -112,9 +112,10 @@ public final class RaftHost implements AutoCloseable {
         requireType(name, declared.type().name(), type);
         KnownShards known = shards.get(name);
         if (known == null || known.isDeleted().getAsBoolean()) {
-            // Fetch the shards' slots, which report whether a shard has been deleted, before creating the clients. If
-            // the clients were created first, a shard could be deleted and re-created in between. The cache would then
-            // pair the old shard's client with the new shard's slot, and never notice the deletion.
+            // Look up the shards' lifecycle managers before creating the clients. A manager reports whether its shard
+            // has been deleted. With the opposite order, a shard could be deleted and re-created between the two steps.
+            // The cache would then pair the old shard's client with the new shard's manager, and never notice the
+            // deletion.
             List<ReplicaLifecycleManager> slots = GroupNames.ofSet(name, declared.shards()).stream()
                     .map(this::slot)
                     .toList();
@@ -145,11 +146,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Returns a placeholder for this host's replica of a group that cannot be created yet, because too few hosts know
-     * the group's type. For any other group, the result is empty. The placeholder lets an application finish starting
+     * Returns a placeholder for this host's replica if the group cannot be created yet, because too few hosts know the
+     * group's type. In all other cases, returns an empty optional. The placeholder lets an application finish starting
      * during a rolling upgrade that introduces the type.
      *
-     * <p>Requests to the placeholder fail as {@code NO_LEADER} until the replica is running. After that, the
+     * <p>Requests to the placeholder fail with {@code NO_LEADER} until the replica is running. After that, the
      * placeholder delegates to the replica.
      *
      * @throws IllegalArgumentException if the group is unknown to this host, or has a different type
@@ -183,7 +184,7 @@ public final class RaftHost implements AutoCloseable {
         }
     }
 
-    @SuppressWarnings("unchecked") // The engine and its service come from the same GroupType.
+    @SuppressWarnings("unchecked") // The replica and its service share one GroupType, so the cast is safe.
     private static <C, R extends @Nullable Object, S extends StateMachine<C, R>> @Nullable
             GroupService<C, R, S> serviceOf(GroupMemberAssembler<C, R, S> engine) {
         return (GroupService<C, R, S>) engine.settings().service;
@@ -479,9 +480,9 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private void backup(BackupGroupFilter selection, OutputStream out) throws IOException, StorageException {
-        // If any group to be backed up runs on only some of the hosts, take the backup through a client, which can
-        // fetch the group from those hosts. The check uses this host's local information, so it works even when the
-        // cluster's list of groups cannot be read.
+        // If a selected group runs on only some of the hosts, take the backup through a client, which can fetch the
+        // group from those hosts. Decide this from local information, because reading the cluster's list of groups may
+        // fail.
         if (!host.root().node().hasStopped()
                 && host.replicas().slots().stream()
                         .map(ReplicaLifecycleManager::row)

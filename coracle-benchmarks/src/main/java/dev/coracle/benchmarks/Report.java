@@ -30,7 +30,7 @@ record Report(
         List<Measurement> measurements) {
     private static final String HEAD = "%9s %12s %9s %9s %9s %10s %12s %11s %9s %9s %10s%n";
 
-    @SuppressWarnings("InlineFormatString") // Not inlined, because its columns must match those of HEAD.
+    @SuppressWarnings("InlineFormatString") // Kept next to HEAD, whose column widths it must match.
     private static final String ROW = "%,9d %,12.0f %,9.0f %,9.0f %,9.0f %,10.1f %,12.0f %,11.0f %,9.0f %9.2f %10.2f%n";
 
     /** Prints the benchmark's setup and the table's header. */

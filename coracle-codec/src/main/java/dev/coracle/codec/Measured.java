@@ -37,7 +37,9 @@ public final class Measured<T> {
         codec.write(value, out, lengths);
     }
 
-    /** The lengths of a value's nested messages, in the order in which they are written. */
+    /**
+     * The encoded sizes of the protobuf messages that are nested in a value, in the order in which they are written.
+     */
     static final class Lengths {
         private static final int FEW = 8;
 

@@ -42,9 +42,8 @@ final class GroupSurvey {
         }
 
         /**
-         * Returns whether this replica should be running but is not. A starting replica on a learner host is not
-         * considered missing, because a learner host also reports the state STARTING for groups of which it has no
-         * replica.
+         * Returns whether this replica should be running but is not. On a host that is a learner, the state STARTING
+         * does not count as missing. Such a host reports STARTING even for groups of which it has no replica.
          */
         boolean isMissing() {
             return status.state() == GroupStatus.State.STOPPED
@@ -209,12 +208,11 @@ final class GroupSurvey {
     }
 
     /**
-     * Returns the host ID {@code named} if the replicas' reports confirm that this host leads the group, and otherwise
-     * 0. The host is confirmed if it reports being the leader itself. If it did not respond, it is confirmed if a voter
-     * reports it as the leader.
+     * Returns {@code named} if the host with that ID is confirmed as the group's leader, and 0 otherwise. If that host
+     * responded, it must itself report that it leads. If it did not respond, a voter must report it as the leader.
      *
-     * <p>Reports from non-voters are ignored. They never start elections, so they may still name a leader that stepped
-     * down long ago.
+     * <p>Reports from non-voters are ignored. Non-voters never start elections, so they may still name a leader that
+     * stepped down long ago.
      */
     private long confirmedLeader(long named, List<Replica> replicas) {
         boolean answered = answers.keySet().stream().anyMatch(host -> host.id() == named);

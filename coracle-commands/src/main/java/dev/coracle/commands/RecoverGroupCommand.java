@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The {@code cluster recover-group} command, which rebuilds groups that have lost their majority from their best
- * surviving replicas.
+ * The {@code cluster recover-group} command. If a group has lost its majority, this command rebuilds the group from its
+ * most up-to-date surviving replica.
  */
 @Command(
         name = "recover-group",

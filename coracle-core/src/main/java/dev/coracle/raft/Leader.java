@@ -259,8 +259,8 @@ final class Leader extends Role {
     }
 
     /**
-     * Appends entries that already have their term and index, and queues the leader's own acknowledgment. Returns false
-     * if the limit for uncommitted data would be exceeded.
+     * Appends entries whose term and index are already set. Also queues the message with which the leader acknowledges
+     * the entries to itself. Returns false if the limit for uncommitted data would be exceeded.
      */
     private boolean append(List<Entry> entries) {
         long size = Entries.payloadSize(entries);
@@ -534,7 +534,8 @@ final class Leader extends Role {
         if (configuration.voters().isEmpty()) {
             return;
         }
-        // The quorum may have become smaller, so pending entries may now be committed and pending reads confirmed.
+        // The configuration change may have made the quorum smaller. Pending entries and reads may therefore have
+        // enough acknowledgments now.
         if (!recount()) {
             replicator.probeAll();
         }

@@ -45,8 +45,8 @@ public final class GapReport {
     }
 
     /**
-     * Returns true if any group has ever been deleted, or replaced by a restored copy. If so, this report may be
-     * incomplete: messages to or from such a group may have been lost in a restore or recovery without being detected.
+     * Returns true if any group has ever been deleted, or replaced by a restored copy. Groups that no longer exist
+     * cannot be checked. This report may therefore omit messages to or from them that a restore or recovery has lost.
      */
     public boolean hasGoneGroups() {
         return hasGoneGroups;

@@ -131,8 +131,8 @@ public final class MonitoringEndpoints {
         if (now == null) {
             return member.hasStopped() ? live() : text(503, "the member does not take part yet, or hangs");
         }
-        // A missing leader alone is not enough to fail the probe. A host is still ready if its groups serve requests
-        // while the cluster of hosts has no leader.
+        // Report a missing leader only if the member is also not ready. A host can be ready while the cluster of hosts
+        // has no leader, because its groups can still serve requests.
         if (now.leader() == 0 && !now.isReady()) {
             return text(503, "the member knows no leader");
         }

@@ -299,9 +299,10 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Proposes a configuration change. The reply receives the resulting configuration, which may be a joint one, once
-     * it is in effect on this node and the state machine has been told. The change is refused if some peers would
-     * ignore the {@code ConfChangeV2} format; see {@link Transport#takesNewerChanges}.
+     * Proposes a configuration change. The reply receives the resulting configuration, which may be a joint one. It is
+     * called once the change is in effect on this node, and the state machine has been notified of the change. The
+     * change is refused if some peers would ignore the {@code ConfChangeV2} format; see
+     * {@link Transport#takesNewerChanges}.
      */
     public void changeConfiguration(ConfChangeV2 change, long deadlineNanos, Reply<ConfState> reply) {
         changeConfiguration(change, null, null, deadlineNanos, reply);
@@ -525,8 +526,8 @@ public final class RaftNode implements AutoCloseable {
 
         @Override
         public long restNanos(long nowNanos) {
-            // After the node has stopped, ask to sleep indefinitely. The wrapped worker is no longer run then, so its
-            // next deadline would stay overdue, and the thread would never sleep.
+            // Once the node has stopped, let the thread sleep indefinitely. The wrapped worker no longer runs, so it
+            // would always report overdue work and keep the thread spinning.
             return lifecycle.hasStopped() ? Long.MAX_VALUE : agent.restNanos(nowNanos);
         }
 

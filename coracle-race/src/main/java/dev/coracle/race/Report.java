@@ -14,7 +14,6 @@ import java.util.stream.Collectors;
 public final class Report {
     private Report() {}
 
-    /** Writes the report. */
     static void print(Plan plan, Machine machine, Findings findings, PrintWriter out) {
         out.println(setting(plan));
         findings.method().forEach(out::println);

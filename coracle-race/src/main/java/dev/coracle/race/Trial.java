@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Trial {
     /**
-     * The prefix that distinguishes responses from other output of the libraries. The first response signals that the
-     * nodes are running.
+     * The prefix of this process's responses on standard output. It distinguishes them from anything that libraries
+     * print. The first response signals that the nodes are running.
      */
     static final String ANSWER = "race-answer: ";
 

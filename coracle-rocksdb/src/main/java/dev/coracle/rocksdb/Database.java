@@ -174,8 +174,8 @@ final class Database implements AutoCloseable {
     private static void create(Disk disk, Path directory, RocksDbOptions settings)
             throws IOException, StorageException {
         Path building = directory.resolve(BUILDING);
-        // CURRENT is the last file to be moved out of the temporary subdirectory. If it is still there, any existing
-        // files are left over from an interrupted attempt to create the database.
+        // The file CURRENT is moved out of the temporary subdirectory last. If CURRENT is still in that subdirectory,
+        // an earlier attempt to create the database was interrupted, and its files may be deleted.
         boolean unfinished = disk.exists(building.resolve(CURRENT));
         for (String name : Directories.contents(disk, directory)) {
             if (directory.resolve(name).equals(building)) {

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the state of each group's Raft log when a database is opened. Recovery does not scan the whole log, but
- * reads only a few entries per term.
+ * Recovers the state of each group's Raft log when the RocksDB database is opened. It reads only a few entries per
+ * term, instead of scanning the whole log.
  */
 final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDbLogStore.class);
@@ -77,7 +77,7 @@ final class Recovery {
         return group;
     }
 
-    /** Returns the newest snapshot that is committed, readable and consistent with the log. */
+    /** Returns the newest readable snapshot whose index is committed, and whose term matches the log at that index. */
     private SnapshotMetadata newest(long group, HardState state, TermIndex terms, List<SnapshotMetadata> records)
             throws StorageException {
         String lost = "none is there";

@@ -110,7 +110,7 @@ public final class SimCluster {
         this.settings = settings;
     }
 
-    /** Adds and starts the first members of a cluster. */
+    /** Adds and starts the initial members of a new cluster. */
     public void startFirst(Long... ids) {
         for (long id : ids) {
             members.put(id, new Member(id, storages.apply(id), List.of(ids)));
@@ -184,7 +184,7 @@ public final class SimCluster {
         network.disconnect(id);
     }
 
-    /** Schedules a power cut for one of a node's next disk operations. */
+    /** Schedules a power cut that strikes a node at a random one of its next disk operations. */
     public void crashInWrite(long id) {
         member(id).storage.crashAfter(random.nextInt(20));
     }

@@ -165,8 +165,8 @@ public final class SimLogStore implements LogStore, SimStorage {
     }
 
     /**
-     * Checks whether a record may stay unsynced for now. It may if it is a hard state that changes only the commit
-     * index, and the stored commit index already covers the newest snapshot.
+     * Checks whether syncing a record may be deferred. Two conditions must hold: the record is a hard state that
+     * changes only the commit index, and the durable commit index already covers the newest snapshot.
      */
     private boolean mayWait(Record record) {
         HardState next = record.hardState;

@@ -21,11 +21,12 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Supplies the context's beans to entities, as services and task handlers. The host does not depend on those beans, so they
- * may depend on the host.
+ * Supplies Spring beans to entities, as services and task handlers. Spring does not see those beans as dependencies of
+ * the host, so they may themselves depend on the host.
  *
- * <p>A shard's thread never creates a singleton, because the bean's initialization may be slow or may wait for that shard.
- * While the context starts, only finished singletons are ready. Later, a lazy bean is created on a background thread.
+ * <p>A shard's thread never creates a singleton, because the bean's initialization may be slow or may wait for that
+ * shard. While the application context is starting, only fully initialized singletons are available. Afterward, a lazy
+ * bean is created on a background thread.
  */
 final class EntityBeanContainer
         implements EntityHost.Container,
@@ -38,10 +39,13 @@ final class EntityBeanContainer
     private final ConfigurableApplicationContext context;
     private final ConfigurableListableBeanFactory beans;
 
-    /** The singletons that have been looked up, which stay available while the context closes. */
+    /** A cache of singleton beans by type. It keeps them available while the application context closes. */
     private final Map<Class<?>, Object> singletons = new ConcurrentHashMap<>();
 
-    /** The background lookups of the types that had no finished singleton when a command first asked for them. */
+    /**
+     * The background bean lookups, by type. A lookup starts when a command first asks for a type that has no fully
+     * initialized singleton.
+     */
     private final Map<Class<?>, CompletableFuture<?>> firstLookups = new ConcurrentHashMap<>();
 
     private volatile Map<Task<?, ?>, TaskHandlerBean<?, ?>> handlers = Map.of();
@@ -79,7 +83,10 @@ final class EntityBeanContainer
                 && firstLookups.computeIfAbsent(type, this::startLookup).isDone();
     }
 
-    /** Remembers the only or the primary bean of a type, and returns true, if that bean is a finished singleton. */
+    /**
+     * Caches the bean of the given type if it is a fully initialized singleton, and returns whether it did. Among
+     * several beans, uses the primary one.
+     */
     private boolean rememberIfFinished(Class<?> type) {
         List<String> all = List.of(beans.getBeanNamesForType(type, true, false));
         List<String> names = all.size() == 1
@@ -89,7 +96,7 @@ final class EntityBeanContainer
                                 && beans.getMergedBeanDefinition(name).isPrimary())
                         .toList();
         Object bean = names.size() == 1 && beans.containsSingleton(names.get(0)) ? beans.getBean(names.get(0)) : null;
-        // The finished bean can be a proxy that lacks the type that its definition declares.
+        // The bean may be a proxy that is not an instance of the type in its bean definition.
         if (!type.isInstance(bean)) {
             return false;
         }
@@ -114,7 +121,8 @@ final class EntityBeanContainer
         }
         CompletableFuture<?> first = firstLookups.get(type);
         if (first != null && first.isCompletedExceptionally()) {
-            // Report the failure to this command, and let the next command start another lookup.
+            // The background lookup failed. Throw its exception to this command, and let the next command retry the
+            // lookup.
             firstLookups.remove(type, first);
             first.join();
         }
@@ -137,7 +145,7 @@ final class EntityBeanContainer
     }
 
     @Override
-    @SuppressWarnings("unchecked") // A bean is stored under its own task.
+    @SuppressWarnings("unchecked") // Each handler is stored under the task that it handles.
     public <S, I> @Nullable TaskHandler<S, I> handler(Task<S, I> task) {
         return (TaskHandler<S, I>) handlers.get(task);
     }
@@ -150,7 +158,10 @@ final class EntityBeanContainer
         }
     }
 
-    /** Returns the highest precedence, so that no attempt starts after a shutdown listener has released its resources. */
+    /**
+     * Makes this listener the first to learn that the context is closing. No task handler is then started after another
+     * listener has released resources.
+     */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;

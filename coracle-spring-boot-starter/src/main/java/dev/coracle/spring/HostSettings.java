@@ -66,11 +66,11 @@ final class HostSettings {
     }
 
     /**
-     * Returns the value of {@code coracle.keep-keys} to use as the default for group types, or null if the property is
-     * unset or not between 10 minutes and 365 days.
+     * Returns the value of {@code coracle.keep-keys}, which is the default retention time of idempotency keys for group
+     * types. Returns null if the property is unset or not between 10 minutes and 365 days.
      *
-     * <p>An out-of-range value is ignored rather than rejected for backward compatibility: earlier releases did not
-     * apply this property to group types, so it must neither shorten their retention time nor fail the startup.
+     * <p>An out-of-range value is ignored for backward compatibility. Earlier releases did not apply this property to
+     * group types, so an existing value must not shorten the retention or fail the startup.
      */
     static @Nullable Duration keepKeysOfTypes(RaftProperties given) {
         Duration time = given.keepKeys();

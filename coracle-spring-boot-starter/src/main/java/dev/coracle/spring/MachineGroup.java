@@ -84,8 +84,8 @@ final class MachineGroup {
      * <p>If the other hosts do not have the state machine yet, this method returns a placeholder instead of waiting.
      * Waiting would deadlock a rolling upgrade, which upgrades the other hosts only after this host has started.
      *
-     * <p>Another thread polls the replica's state while the calling thread waits without a timeout, because Spring's
-     * shutdown hook can interrupt a startup only in such a wait.
+     * <p>Spring's shutdown hook can interrupt a startup only while the starting thread waits without a timeout. The
+     * calling thread therefore waits in that way, and another thread polls the replica's state.
      *
      * @param repairs whether to delete a replica that fails to start, so that the next start gets a fresh copy
      * @throws IllegalStateException if the replica or the host has stopped

@@ -13,8 +13,8 @@ import org.springframework.core.env.Environment;
  * Reads the number of shards of each group type or entity type from Spring properties of the form
  * {@code PREFIX.typeName}.
  *
- * <p>Environment variables cannot express letter case or hyphens. Type names are therefore matched without regard to
- * case and hyphens, unless two types differ only in those.
+ * <p>Case and hyphens in type names are ignored, because environment variables cannot express them. If two type names
+ * differ only in case or hyphens, an exact match is required.
  */
 final class ShardCounts {
     private ShardCounts() {}

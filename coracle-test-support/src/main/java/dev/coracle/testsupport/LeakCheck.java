@@ -7,9 +7,9 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Fails a test class that leaks a Netty buffer. The system property {@code coracle.leaks} enables the check. It counts
- * every buffer, so it depends on neither sampling nor garbage collection. In the {@code full} profile it also records
- * where each buffer was allocated.
+ * A JUnit extension that fails a test class if it leaks a Netty buffer. The system property {@code coracle.leaks}
+ * enables the check. The check counts every buffer, instead of relying on sampling and garbage collection. In the
+ * {@code full} Maven profile, it also records where each buffer was allocated.
  */
 public final class LeakCheck implements AfterAllCallback {
     /**

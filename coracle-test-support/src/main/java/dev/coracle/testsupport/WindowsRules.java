@@ -8,8 +8,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Puts a test's {@link TempDir} fields on a file system that enforces the documented restrictions of Windows. The files
- * are real. On Windows itself, this extension does nothing.
+ * A JUnit extension that makes a test's {@link TempDir} directories enforce the documented file restrictions of
+ * Windows. The files are still stored on the real disk. On Windows itself, this extension does nothing.
  */
 public final class WindowsRules implements BeforeEachCallback {
     /** Called by JUnit. */

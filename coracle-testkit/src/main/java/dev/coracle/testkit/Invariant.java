@@ -52,8 +52,8 @@ public enum Invariant {
     OWN_INVARIANTS,
     /**
      * A member that is started on an outdated copy of its data directory must stop. This is required only if the
-     * cluster can detect the copy: the member must have run on the original directory after the copy was made, and
-     * another member that saw it then must still be running.
+     * cluster can detect that the copy is outdated. For that, another member that is still running must have seen this
+     * member run on the original directory after the copy was made.
      */
     COPIES_REFUSED,
     /** No member rejects its files as damaged unless a fault has damaged them. */
@@ -108,8 +108,8 @@ public enum Invariant {
     EQUAL_STATES_VERIFY,
     /**
      * A member never has to apply a log entry that needs a newer application version or Coracle data format than the
-     * member supports. All members agree on the minimum format that the cluster requires at each log index, and the
-     * command at that index needs no newer format.
+     * member supports. All members agree on the cluster's minimum data format at each log index. No command needs a
+     * newer format than the minimum at its index.
      */
     VERSIONS_SUFFICE,
     /**
@@ -153,8 +153,8 @@ public enum Invariant {
      */
     ONE_CHECKPOINT_KEPT,
     /**
-     * Snapshots need only a bounded amount of disk space. A member can receive a snapshot if its disk has space for two
-     * copies of the state machine's state. After all faults have ended, a member keeps only one snapshot.
+     * Snapshots need only a bounded amount of disk space. Space for two copies of the state machine's state is always
+     * enough to receive a snapshot. After all faults have ended, a member keeps only one snapshot.
      */
     ROOM_SUFFICES,
     /**
@@ -212,8 +212,8 @@ public enum Invariant {
     LEADERS_SPREAD,
     /**
      * A full disk does not stop a running member: if the member cannot write its log or its member list, it waits for
-     * free space. It may stop only if the disk fills up while the log file is being extended and the log has unsynced
-     * records.
+     * free space. There is one exception. The member may stop if it fails to extend its log file while that file has
+     * unsynced records.
      */
     FULL_DISKS_WAIT,
 
@@ -233,8 +233,8 @@ public enum Invariant {
     TROUBLE_IS_REPORTED,
 
     /**
-     * A process whose own member has a hanging or full disk still acquires locks, receives watch events, and learns
-     * when it has lost a lock.
+     * If the member embedded in a process has a hanging or full disk, that process can still use the store. It acquires
+     * locks, receives watch events, and learns when it has lost a lock.
      */
     STALLED_MEMBER_BLOCKS_NOBODY,
 
@@ -257,8 +257,8 @@ public enum Invariant {
     TIMERS_FIRE_ONCE,
 
     /**
-     * Each message between groups is either applied or returned to its sender, exactly once and in order, even after a
-     * restore from a backup of hosts.
+     * Each message between groups is either applied or returned to its sender. This happens exactly once and in the
+     * order of sending, even after the hosts were restored from a backup.
      */
     MESSAGES_APPLY_ONCE,
 
@@ -304,7 +304,7 @@ public enum Invariant {
 
     /**
      * If a group is deleted and a new group reuses its name, clients of the deleted group never reach the new one. A
-     * message to such a group is never applied twice, and never both applied and returned to its sender.
+     * message addressed to that name is never applied twice, and never both applied and returned to its sender.
      */
     SUCCESSORS_ARE_APART,
 

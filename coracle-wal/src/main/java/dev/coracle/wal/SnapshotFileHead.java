@@ -34,7 +34,10 @@ final class SnapshotFileHead {
     private static final int LENGTH_BYTES = 10;
     private static final int LENGTHS_BYTES = 15;
 
-    /** The size of the checksum and length fields, which the checksum does not cover. */
+    /**
+     * The size of the header's first two fields: the checksum and the length. The checksum covers only the bytes after
+     * them.
+     */
     private static final int OUTER_BYTES = 1 + CHECKSUM_BYTES + 1 + LENGTH_BYTES;
 
     private final byte[] bytes;

@@ -77,8 +77,8 @@ public final class WalVerify {
                     lines.add("damaged: " + e.getMessage());
                     return new Report(WalVerdict.DAMAGED, false, lines);
                 }
-                // The error may not be real damage: a running node has released one of the segments while it was being
-                // read, and may have overwritten it. Try again.
+                // The log may be intact. A running node has discarded one of the segments during the read, and may have
+                // reused its file. Try again.
             } finally {
                 SegmentDirectory.closeAll(segments);
             }

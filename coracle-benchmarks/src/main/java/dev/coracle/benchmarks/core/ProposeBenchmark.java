@@ -48,12 +48,12 @@ public class ProposeBenchmark {
         return cluster.propose(batch);
     }
 
-    /** The highest index that every core has applied. */
+    /** Returns the highest log index that all members have applied. */
     long appliedByAll() {
         return cluster.appliedByAll();
     }
 
-    /** How many entries each core has in its log. */
+    /** Returns the number of entries in each member's log. */
     long storedEntries() {
         return cluster.storedEntries();
     }

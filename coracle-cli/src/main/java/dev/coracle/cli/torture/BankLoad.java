@@ -20,7 +20,7 @@ record BankLoad(Runnable stop, BankLoad.Audit audit) {
         long run() throws IOException, InterruptedException, ExecutionException;
     }
 
-    @SuppressWarnings("deprecation") // Only Bank tests a state machine's timers and idempotency keys.
+    @SuppressWarnings("deprecation") // Only the old Bank tests state machine timers and idempotency keys.
     static BankLoad ofMachines(Supplier<HostClient> clients, Path statement)
             throws InterruptedException, ExecutionException {
         Bank bank = new Bank(clients.get(), statement);

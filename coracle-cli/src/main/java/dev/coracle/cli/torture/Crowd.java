@@ -42,8 +42,8 @@ final class Crowd implements AutoCloseable {
     void start() {
         long from = StoreClients.revision(store) + 1;
         for (int i = 0; i < WATCHES; i++) {
-            // Use a range whose bounds have no common prefix. The store must then do a range search, its most expensive
-            // lookup, to find that no event matches this watch.
+            // Watch a range whose start and end keys have no common prefix. To match an event against such a watch, the
+            // store must do a range search, which is its most expensive lookup.
             Span range = new Span(ByteString.copyFromUtf8("x" + i), ByteString.copyFromUtf8("y"));
             watches.add(store.keys().watch(range, from, events -> {}));
         }

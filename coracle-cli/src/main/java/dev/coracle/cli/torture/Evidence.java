@@ -13,8 +13,8 @@ final class Evidence {
      */
     enum Report {
         /**
-         * A process held a lock or the leadership during a time interval. The arguments are the lock name, the fencing
-         * token, and the start and end times.
+         * Reports that a process held a lock, or led an election, during a time interval. The report's arguments are
+         * the lock name, the fencing token, and the interval's start and end.
          */
         VALID,
         /**

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * The additional parts of a torture run whose members are multi-group hosts: remote clients, a bank workload, and
- * checks of the hosts' shared logs.
+ * The parts of a torture (fault injection) run that are needed only when it tests multi-group hosts. These parts are
+ * remote clients, a bank workload, and checks of the hosts' shared logs.
  */
 final class Hosts implements AutoCloseable {
     /** The option that makes the {@code torture} command run as a host process. The host's arguments follow it. */

@@ -147,7 +147,7 @@ final class Recorder {
         return new TreeMap<>(reasons);
     }
 
-    /** Remembers the only write that a key ever gets. */
+    /** Records a write to a key that is never written again. */
     void addOnceWrite(OnceWrite write) {
         onceWrites.add(write);
     }
@@ -160,7 +160,7 @@ final class Recorder {
     }
 
     /**
-     * Returns a recent write to one of the keys that are written only once, or null if there has been no such write.
+     * Returns one of the recent writes that {@code addOnceWrite} has recorded, or null if it has recorded none.
      *
      * @param fromTheEnd how many writes to go back; 0 selects the latest write
      */

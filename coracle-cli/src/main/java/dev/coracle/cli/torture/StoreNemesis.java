@@ -29,7 +29,7 @@ final class StoreNemesis {
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    /** The faults that are injected into lock holders, in rotation. */
+    /** The faults that can be injected into a process that holds a lock. They are used in turn. */
     private enum Harm {
         /** Suspends the holder with SIGSTOP until its lease has expired and another holder has written. */
         LONG_PAUSE,
@@ -65,8 +65,8 @@ final class StoreNemesis {
     }
 
     /**
-     * Injects faults in rounds, until the time is up and every kind of fault has been injected into both lock holders
-     * and members. Returns false if a lock-holder process never acquired its lock.
+     * Injects faults in rounds, until the given time has passed and every kind of fault has been injected. Returns
+     * false if a client process was told to acquire a lock, but did not acquire it in time.
      */
     boolean run(Duration time) throws IOException, ShellException, InterruptedException {
         Set<Fault> faults = EnumSet.of(Fault.KILL, Fault.KILL_ALL, Fault.PAUSE);
@@ -80,8 +80,8 @@ final class StoreNemesis {
         int victim = 0;
         long beginNanos = System.nanoTime();
         for (int round = 0; round < leastRounds || System.nanoTime() - beginNanos < time.toNanos(); round++) {
-            // Pick a different holder than in the last round, because that one may still be stalled and would miss the
-            // next command.
+            // Pick a different process than in the last round. The last round's process may still be stalled, and would
+            // then miss the instruction that this round sends.
             victim = (victim + random.nextInt(1, holders)) % holders;
             Child holder = processes.holders.get(victim);
             String name = random.nextBoolean() ? HolderProgram.LOCK : HolderProgram.ELECTION;
@@ -170,8 +170,8 @@ final class StoreNemesis {
     }
 
     /**
-     * Waits until another holder has written with a higher token. A timeout is ignored here, because the final checks
-     * report it.
+     * Waits until another lock holder has written with a higher fencing token than {@code caught}. Returns normally on
+     * a timeout, because the checks at the end of the run report that failure.
      */
     private void awaitSuccessor(Caught caught) throws IOException, ShellException, InterruptedException {
         processes.await(PATIENCE, () -> evidence.resources.isOvertaken(caught.name, caught.token));

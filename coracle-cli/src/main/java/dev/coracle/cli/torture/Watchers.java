@@ -34,7 +34,7 @@ final class Watchers {
         }
     }
 
-    /** How many watchers have begun. */
+    /** Returns the number of started watchers. */
     synchronized int count() {
         return nextRevisions.size();
     }

@@ -17,8 +17,9 @@ public final class Joint {
     }
 
     /**
-     * Returns the highest index that both the incoming and the outgoing voters have committed under the group commit
-     * rule; see {@link Majority#committedIndex(IdSet, AckedIndexes, Groups)}.
+     * Returns the highest index that both the incoming and the outgoing voters have committed. Each set must store the
+     * index on a majority and in two commit groups, such as data centers. For the exceptions, see
+     * {@link Majority#committedIndex(IdSet, AckedIndexes, Groups)}.
      */
     public static long committedIndex(IdSet incoming, IdSet outgoing, AckedIndexes acked, Groups groups) {
         return Math.min(

@@ -148,7 +148,10 @@ public final class Progress {
         this.recentlyActive = recentlyActive;
     }
 
-    /** Switches to probing, starting after the match index or after a snapshot that was being sent. */
+    /**
+     * Switches to probing. The first probe starts after the match index, or after the snapshot's index if a snapshot
+     * was being sent.
+     */
     public void becomeProbe() {
         // If a snapshot has been sent or is being sent, probe from the entry after that snapshot. In all other cases
         // pendingSnapshot is 0, so probing starts after the match index.

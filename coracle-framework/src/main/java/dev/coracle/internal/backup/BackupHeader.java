@@ -17,8 +17,8 @@ import dev.coracle.raft.SnapshotMetadata;
  * @param address that member's address
  * @param dataBytes the size of the snapshot data
  * @param lastIndex the index of the last entry in the backup
- * @param kind the kind of application that the cluster runs. It is stored at the end of the backup, because older
- *     versions refuse a longer header
+ * @param kind the kind of application that the cluster runs. Unlike the other fields, it is written at the end of the
+ *     backup, because older versions would refuse a header with an extra field
  */
 public record BackupHeader(
         long timeMillis,

@@ -54,8 +54,8 @@ public final class ConsistentBackupSender implements AutoCloseable {
         long first;
 
         /**
-         * The index of the last log entry to send. After that entry, the backup gets one extra entry that is not in the
-         * log. The extra entry records the minimum version that the hosts require.
+         * The index of the last log entry to send. The backup then ends with one synthetic entry, which records the
+         * minimum version that the hosts require.
          */
         long last;
 
@@ -254,7 +254,8 @@ public final class ConsistentBackupSender implements AutoCloseable {
             if (cut.ended || closed) {
                 release(cut, group);
             }
-            // Read the group's barrier number after taking the snapshot, so that it is not older than the snapshot.
+            // Read the number of the group's latest backup barrier only after taking the snapshot. A number that was
+            // read earlier could be older than the snapshot.
             reply.done(markOf(source)
                     .rest(snapshot.head()
                             .endingAt(snapshot.head().lastIndex() + 1)
@@ -276,9 +277,9 @@ public final class ConsistentBackupSender implements AutoCloseable {
     }
 
     /**
-     * Waits until the group no longer has undelivered messages that are addressed to deleted groups, and then responds.
-     * If the backup contained such messages, an operator would have to handle them after a restore. When the deadline
-     * passes, this method responds anyway, because a backup with such messages is better than no backup.
+     * Responds once the group has no undelivered messages to deleted groups. If the backup contained such messages, an
+     * operator would have to handle them after a restore. If the deadline passes first, responds anyway, because a
+     * backup with such messages is better than no backup.
      */
     private void probe(ConsistentBackupSource source, long deleted, long deadlineNanos, Reply<byte[]> reply) {
         if (source.addresses().hasSwept(deleted)

@@ -22,8 +22,8 @@ public interface LastBackupTracker {
     Optional<Instant> time();
 
     /**
-     * Records that a backup has just been completed. Runs {@code next} once all members have stored the time, or after
-     * an election timeout.
+     * Records the current time as the time of the last backup. Runs {@code next} once all members have stored that
+     * time, or after an election timeout at the latest.
      */
     void completed(Runnable next);
 

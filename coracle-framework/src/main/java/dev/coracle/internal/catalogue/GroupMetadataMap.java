@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map of the catalogue's groups by name. A modified copy shares most of its hash buckets with the
- * original, so neither making a change nor finding the changes visits all groups. Iteration visits all groups in name
+ * An immutable map from group name to the group's metadata. A modified copy shares its unchanged hash buckets with the
+ * original. Changing the map and comparing two versions of it therefore need not visit all groups. Iteration is in name
  * order.
  */
 public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
@@ -68,7 +68,7 @@ public final class GroupMetadataMap extends AbstractMap<String, GroupMetadata> {
     /**
      * Returns the sorted names of the groups that were added, changed or deleted since an earlier version of this map.
      */
-    @SuppressWarnings("ReferenceEquality") // If both maps share a bucket object, its groups are unchanged.
+    @SuppressWarnings("ReferenceEquality") // Comparing by reference skips the buckets that both maps share.
     public Set<String> changedSince(GroupMetadataMap earlier) {
         Set<String> names = new TreeSet<>();
         for (int i = 0; i < BUCKETS; i++) {

@@ -118,8 +118,9 @@ final class CheckpointSink implements SnapshotStore.Sink {
         if (receiving != null) {
             receiving.unpacker().finish();
             receiving.sync().finish();
-            // Make the directory's modification time later than that of its files. At every start, the member verifies
-            // the checksums of all files that are newer than their directory, and these files need no such check.
+            // Touch the directory, so that it is newer than its files. At every start, the member verifies the checksum
+            // of each file that is newer than its directory. Touching the directory avoids that work for the files just
+            // received.
             receiving.temporary().touch();
             hold.publish(receiving.temporary(), receiving.list());
         }

@@ -39,14 +39,16 @@ import org.slf4j.LoggerFactory;
 public final class ClientClusterMembershipTracker {
     private static final Logger LOG = LoggerFactory.getLogger(FrameworkLogging.NAME);
 
-    /** The timeout of the first call, which includes starting the transport. */
+    /** The timeout of this client's first call, which must also allow time to start the transport. */
     static final Duration FIRST_CALL_TIMEOUT = Duration.ofSeconds(5);
 
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(3);
     private static final MemberList NO_MEMBERS = new MemberList(
             RawNode.NONE, List.of(), ClusterIdentity.UNKNOWN, false, ApplicationKindCompatibility.NONE, 0, 0, false);
 
-    /** The member list that an address returned, together with the ID of the cluster that was called. */
+    /**
+     * A response to a request for the member list, with the cluster ID and the address to which the request was sent.
+     */
     record MembersReply(long clusterId, String address, MemberList list) {
         boolean knowsLeader() {
             return !list.leaderAddress().isEmpty();
@@ -71,7 +73,7 @@ public final class ClientClusterMembershipTracker {
      */
     private final Map<String, ClusterIdentity> hints = new LinkedHashMap<>();
 
-    /** The IDs of the clusters that this client has left in favor of a restored cluster. */
+    /** The IDs of the clusters that this client used before it switched to a cluster restored from them. */
     private final Set<Long> left = new HashSet<>();
 
     private volatile long id;
@@ -82,8 +84,8 @@ public final class ClientClusterMembershipTracker {
     private long replyCount;
 
     /**
-     * The first term in which this client saw the cluster with a leader. It is the best available estimate of when the
-     * cluster started.
+     * The earliest term in which this client saw a leader in the cluster. It approximates the term in which the cluster
+     * started.
      */
     private long term;
 
@@ -110,16 +112,16 @@ public final class ClientClusterMembershipTracker {
     }
 
     /**
-     * Returns the kind of application that the cluster runs. Until the client has been bound to a cluster, this is the
-     * kind in the latest response from any address. May be called from any thread.
+     * Returns the kind of application that the cluster runs, such as the key-value store. Until the client knows its
+     * cluster's ID, returns the kind that any member last reported. May be called from any thread.
      */
     public String kind() {
         return id == 0 ? hintedKind : members.kind();
     }
 
     /**
-     * Returns whether the cluster last reported that its results are wrapped by {@code Codec.nullable}. May be called
-     * from any thread.
+     * Returns whether the members encode results with {@code Codec.nullable}, according to their latest response. May
+     * be called from any thread.
      */
     boolean wrapsResults() {
         return wrapsResults;
@@ -202,8 +204,8 @@ public final class ClientClusterMembershipTracker {
     }
 
     /**
-     * Binds the client to the cluster of hosts that sent the given response, unless the client is already bound. Used
-     * when the hosts' root group has no leader, but one of the hosted groups has one.
+     * Adopts the cluster ID of the given response, unless this client already has a cluster ID. Used for a cluster of
+     * hosts whose root group has no leader, while one of its other groups has one.
      */
     void bindToHosts(MembersReply reply) {
         if (id == 0) {
@@ -264,7 +266,8 @@ public final class ClientClusterMembershipTracker {
      * cluster's members. The new cluster must have the same name and respond at one of the configured addresses. The
      * future fails if there is no such cluster.
      *
-     * @param foreign the addresses at which a different cluster responded during a search of all {@link #addresses}
+     * @param foreign those of the {@link #addresses} at which a different cluster responded while this client searched
+     *     for its own
      * @param repliesBefore the {@link #replyCount} at the start of that search. The client does not switch if the
      *     current cluster has responded since then
      */

@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shared core of a client that runs outside the cluster. It tracks which cluster the client belongs to, the
- * connections to that cluster's members, and the route to the leader. Thread-safe.
+ * The common implementation of the clients that run outside the cluster. It tracks the cluster's ID, the connections to
+ * the cluster's members, and how to reach the leader. Thread-safe.
  */
 public final class ClientRequestRouteProvider implements RequestOrigin {
     /**

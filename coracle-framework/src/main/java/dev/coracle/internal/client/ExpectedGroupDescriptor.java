@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The properties that a client expects a hosted group to have.
  *
  * @param kind the kind of application that the group must run, such as the key-value store
- * @param set the name of the shard set that the client uses the group as part of, or an empty string if there is none
+ * @param set the name of the shard set to which the group must belong, or an empty string if there is none
  * @param shards the number of shards in that set, or 0 if unknown
  */
 record ExpectedGroupDescriptor(String name, String type, String kind, String set, int shards) {

@@ -199,8 +199,8 @@ final class GroupLocationResolver {
     }
 
     /**
-     * Marks the hosts that have no replica of any requested group, so that later lookups ask those hosts last. Only a
-     * host with a replica of a group knows that group's leader.
+     * Makes later lookups ask a host last if it has no replica of any requested group. Such a host does not know the
+     * leaders of those groups.
      */
     private void suspectBystanders(MembersReply asked, GroupLocations reply) {
         for (Member host : asked.list().members()) {
@@ -218,8 +218,9 @@ final class GroupLocationResolver {
         if (error instanceof ClientLeaderSearch.NoReplyException search) {
             return ReplyCallbackFactory.failure(search.kind(), text);
         }
-        // If the server does not know the LOCATE call, it is not a host but a standalone member of an older release.
-        // Such a member accepts connections from any client, so the mistake cannot be detected earlier.
+        // A server that does not know the LOCATE call is not a host, but a standalone member of an older release. Such
+        // a member accepts connections from any client, so this is the first sign that the client was given the wrong
+        // address.
         return RpcClientUtils.isUnknownKind(CallKind.LOCATE, text)
                 ? ReplyCallbackFactory.refused(
                         "a single member listens there, not a RaftHost. Use a RaftClient (" + text + ")")

@@ -22,8 +22,8 @@ public final class NullableResultUnwrapper<R extends @Nullable Object>
     }
 
     /**
-     * Returns a codec that also decodes results that the members have wrapped with {@link Codec#nullable}. Only a
-     * {@code Codec.Plain} is adapted. Any other codec is returned unchanged, because it may remove the wrapping itself.
+     * Adapts a result codec so that it can also decode results that the members encoded with {@link Codec#nullable}. A
+     * codec that is not a {@code Codec.Plain} is returned unchanged, because it may handle that encoding itself.
      */
     public static <R extends @Nullable Object> Codec<R> around(
             Codec<R> results, ClientClusterMembershipTracker cluster) {

@@ -24,10 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the first term of each group that a {@link OnlineRestoreClient} restores. Event IDs contain the term and must keep
- * increasing, so the new term must exceed every term of the group that is replaced. The term is also at least the
- * current time in milliseconds on the hosts' clocks, which covers a deleted group whose terms are no longer known.
- * Blocks the calling thread.
+ * Chooses the first term of each group that a {@link OnlineRestoreClient} restores. Event IDs contain the term and must
+ * keep increasing, so the new term must exceed every term of the replaced group. If that group was deleted, its terms
+ * are unknown. For that case, the new term is also at least the hosts' current time in milliseconds. The methods block
+ * the calling thread.
  */
 final class RestoredGroupFirstTermSelector {
     private final MemberAdminClient calls;
@@ -39,7 +39,7 @@ final class RestoredGroupFirstTermSelector {
 
     private final Set<Long> answered = new HashSet<>();
 
-    /** How far the median of the hosts' clocks is ahead of this machine's. */
+    /** How many milliseconds the median of the hosts' clocks is ahead of the local clock. */
     private long aheadMillis;
 
     RestoredGroupFirstTermSelector(MemberAdminClient calls, MembersReply hosts, World world) {
@@ -65,8 +65,8 @@ final class RestoredGroupFirstTermSelector {
                 answers.add(SnapshotDownloadStream.await(host.getValue()));
                 answered.add(host.getKey());
             } catch (IOException silent) {
-                // Skip the unresponsive host, even though its terms are then unknown. This is safe because a later step
-                // refuses the restore if half or more of a group's replicas are unresponsive.
+                // Skip the unresponsive host, although the terms of its replicas then stay unknown. This is safe
+                // because a group is restored only if a majority of its replicas has responded.
             }
         }
         if (answers.isEmpty()) {

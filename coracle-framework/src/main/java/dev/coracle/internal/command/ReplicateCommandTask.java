@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A task that replicates an application command and returns the state machine's result. */
 public abstract class ReplicateCommandTask<R extends @Nullable Object> implements LeaderTask<R> {
-    /** The encoded command, including its envelope. */
+    /** The encoded command, in its {@code EntryEnvelope}. */
     public final byte[] data;
 
     final CommandAppendPreconditions needed;
@@ -57,8 +57,8 @@ public abstract class ReplicateCommandTask<R extends @Nullable Object> implement
     }
 
     /**
-     * Completes {@code reply} with the outcome of a deduplicated command. The outcome is a new result, a refusal, or
-     * the cached result of an earlier attempt.
+     * Completes {@code reply} with the outcome of a command that was sent in a client session. The outcome is a new
+     * result, a refusal, or the session's cached result of an earlier attempt.
      */
     @SuppressWarnings({"unchecked", "NullAway"}) // The state machine's results have type R.
     final void complete(@Nullable Object outcome, Reply<R> reply) {
@@ -66,8 +66,9 @@ public abstract class ReplicateCommandTask<R extends @Nullable Object> implement
             reply.done((R) applied.result());
         } else if (outcome instanceof ClientSessionTable.Outcome.Refused refused) {
             Failure failure = ReplyCallbackFactory.failure(refused.kind(), refused.text());
-            // A refusal by the client's session normally proves that no attempt of this command was applied.
-            // SESSION_EXPIRED is the exception, because an expired session no longer has a record of earlier attempts.
+            // If the session table refuses a command, that normally proves that no earlier attempt of the command was
+            // applied either. SESSION_EXPIRED proves nothing, because the record of earlier attempts expired with the
+            // session.
             if (failure.certainty() == Failure.Certainty.NOT_DONE && failure.kind() != Failure.Kind.SESSION_EXPIRED) {
                 SessionCommandCallback.refuse(reply, failure);
             } else {

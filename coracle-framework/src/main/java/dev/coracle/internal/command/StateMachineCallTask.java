@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * A request that is passed directly to the {@code DecidingStateMachine} on the leader, instead of being proposed as a
  * command.
  *
- * @param receiver the handler of the request on the leader. Null in a client, and if the state machine accepts no such
- *     requests
+ * @param receiver handles the request on the leader; null if this task was created in a client, or if the state machine
+ *     accepts no such requests
  */
 public record StateMachineCallTask<R extends @Nullable Object>(
         byte[] request, Mode mode, Codec<R> results, StateMachineCallTask.@Nullable Receiver<R> receiver)

@@ -31,15 +31,15 @@ public final class CodecSchemaFile {
 
     private final SchemaFileIo file;
 
-    /** The file that is read as long as {@link #file} does not exist. */
+    /** The fallback schema file, which is read if {@link #file} does not exist. */
     private final SchemaFileIo predecessor;
 
     /** The schema that {@code store} will write to the file, or null if the file is already up to date. */
     private volatile @Nullable CodecSchema changed;
 
     /**
-     * The previously stored schema, if the application's new schema lacks some of its types or fields, as happens when
-     * the application is rolled back. Otherwise null.
+     * The previously stored schema, or null. It is set only if the application's current schema lacks some of the
+     * stored types or fields, for example after a rollback.
      */
     private volatile @Nullable CodecSchema beforeRollback;
 
@@ -70,9 +70,9 @@ public final class CodecSchemaFile {
             if (stored != null && file.directory().holdsAnyLog()) {
                 requireCompatible(stored, shape, settings);
                 if (!settings.namedCodecs.isEmpty() || settings.machine instanceof SchemaRecordingStateMachine) {
-                    // Merge the two schemas, so that the file still lists the types and fields that the application has
-                    // removed. Stored data may still use them. That would go unnoticed at startup, because the values
-                    // of the additional codecs in namedCodecs are not decoded then.
+                    // Merge the stored and the current schema, so that the file keeps the types and fields that the
+                    // application has removed. Stored data may still use them. The startup would not detect that,
+                    // because it decodes no values of the codecs in namedCodecs.
                     CodecSchema union = CodecSchemaMerger.of(stored, shape);
                     changed = union.equals(stored) ? null : union;
                     return;
@@ -86,11 +86,11 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Returns the codecs whose schemas are checked in addition to the command and result codecs. These are the codecs
-     * in {@code settings.namedCodecs} and the codecs of the event topics.
+     * Returns the codecs in {@code settings.namedCodecs} and the codecs of the event topics. Their schemas are checked
+     * in addition to those of the commands and results.
      *
-     * <p>Topics are checked because a new release must decode the events that the previous release has not published
-     * yet. On a host, every group that can emit events may use any topic, so all of the host's topics are included.
+     * <p>Topics are checked because a new release must decode any events that the previous release left unpublished. On
+     * a host, all of the host's topics are included, because a group may emit events to any of them.
      */
     private static Map<String, Codec<?>> furtherCodecsOf(MemberConfiguration<?, ?, ?> settings) {
         Map<String, Codec<?>> codecs = new HashMap<>(settings.namedCodecs);
@@ -110,10 +110,9 @@ public final class CodecSchemaFile {
     }
 
     /**
-     * Undoes {@link #store} after the member has failed to decode its data. This has an effect only if the
-     * application's schema lacks some types or fields of the previous schema. The data probably still contains those
-     * types or fields. Writing the previous schema back prevents a later release from reusing their positions for
-     * something else.
+     * Writes the previous schema back to the file, undoing {@link #store}. Called when the member has failed to decode
+     * its data. Does nothing unless the application has removed some types or fields. The data probably still contains
+     * them, so the file must keep listing them, or a later release could reuse their positions.
      */
     public void onUndecodableData() {
         write(beforeRollback);

@@ -382,9 +382,9 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Returns the directory ID (incarnation) that this node reported to other processes while the directory was still
-     * empty, or 0 if it has reported none. The node must keep using this ID after a restart, because the other
-     * processes may already have bootstrapped a cluster whose member list contains it.
+     * Returns the ID (incarnation) that this node has announced for its data directory before becoming a member, or 0
+     * if it has announced none. The node must keep this ID after a restart, because other processes may already have
+     * bootstrapped a cluster that lists it.
      */
     public long promisedIncarnation() {
         String value = waiting.value();
@@ -433,19 +433,19 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Durably records a start in the directory's start history.
+     * Durably adds this startup to the directory's history of startups.
      *
-     * @param random the random part of the start's ID
-     * @return the IDs of the latest starts, ending with this one; empty if they cannot be written, so that a full or
-     *     read-only disk does not prevent the start
+     * @param random the random part of this startup's ID
+     * @return the IDs of the latest startups, ending with this one. If the history cannot be written, the list is
+     *     empty, and the node can still start on a full or read-only disk
      */
     public List<Long> recordStart(long random) {
         return starts.recordStart(random);
     }
 
     /**
-     * Records that another member has accepted a connection from this node since this node last started. That member
-     * therefore knows the random ID that identifies this node's latest startup.
+     * Records that another member has accepted a connection from this node since this node last started. By doing so,
+     * that member has learned the ID of this node's latest startup.
      */
     public void startAdmitted() {
         starts.startAdmitted();
@@ -461,7 +461,7 @@ public final class DataDirectory implements AutoCloseable {
         return parts != null && parts.holdsLog();
     }
 
-    /** Returns whether there is a log of any kind. */
+    /** Returns whether the directory has a Raft log in any format. */
     public boolean holdsAnyLog() throws StorageException {
         return parts != null && parts.holdsAnyLog();
     }
@@ -478,8 +478,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Delays unlocking the directory until {@code released} completes, because a hung state machine could otherwise
-     * overwrite the next member's files.
+     * Keeps the directory locked until {@code released} completes. Otherwise a new member could open the directory
+     * while a hung state machine can still write to it.
      */
     public synchronized void keepLockedUntil(CompletableFuture<?> released) {
         lastWriter = released;

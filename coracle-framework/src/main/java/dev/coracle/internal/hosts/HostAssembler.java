@@ -78,9 +78,9 @@ final class HostAssembler implements HostStartupExtension {
     private volatile @Nullable Parts parts;
 
     /**
-     * The parts of a host that are assembled together with its root group.
+     * The components of a host that are created when its root group is assembled.
      *
-     * @param joins whether the host was not yet a member when it started
+     * @param joins whether the host was not yet a member of the cluster when it started
      */
     record Parts(
             GroupMemberAssembler<?, ?, ?> root,
@@ -165,7 +165,7 @@ final class HostAssembler implements HostStartupExtension {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The root group's state machine is always the catalog of groups.
+    @SuppressWarnings("unchecked") // The root group's state machine is always a GroupCatalogue.
     public void assemble(
             GroupMemberAssembler<?, ?, ?> root,
             MemberThreadsAndListeners resources,
@@ -294,8 +294,9 @@ final class HostAssembler implements HostStartupExtension {
     }
 
     /**
-     * Starts and stops this host's replicas to match a catalogue state. If the state contradicts a group declaration of
-     * the application, the host is stopped instead, because keys could otherwise be routed to the wrong shards.
+     * Starts and stops this host's replicas to match the cluster's catalog of groups. If the catalog contradicts the
+     * groups that the application has declared, stops the host instead. The host could otherwise route keys to the
+     * wrong shards.
      */
     private void follow(GroupCatalogueState state) {
         MemberLifecycle lifecycle = parts().resources().lifecycle;

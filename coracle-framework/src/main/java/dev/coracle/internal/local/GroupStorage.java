@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface GroupStorage {
     /**
-     * Opens the snapshot store, and returns it together with the means to open the log later. Called once.
+     * Opens the snapshot store, and returns it together with a function that opens the log. Called once.
      *
-     * @param machine the member's state machine. For an on-heap state machine, it is used to take and restore snapshots
+     * @param machine the member's state machine. If it keeps its state on the heap, it is used to take and restore
+     *     snapshots
      * @param member the services that an on-disk state machine needs; unused for an on-heap state machine
      */
     MemberLogAndSnapshotStores open(StateMachine<?, ?> machine, DiskStateMachineLifecycle.MemberServices member)
@@ -29,7 +30,9 @@ public interface GroupStorage {
      */
     void markRunning(MemberLogAndSnapshotStores stores, long term) throws StorageException;
 
-    /** Returns the files that record skipped entries, or null for an in-memory member. */
+    /**
+     * Returns the files that record which log entries were skipped instead of applied, or null for an in-memory member.
+     */
     @Nullable
     SkippedEntryMarkerFiles skipFiles();
 

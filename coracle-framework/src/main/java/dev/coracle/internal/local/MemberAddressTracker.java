@@ -100,8 +100,8 @@ public final class MemberAddressTracker implements GroupAddressBook {
     }
 
     /**
-     * Adopts a member's address from the log. If the member has reported a different address, probes both addresses
-     * instead.
+     * Starts using the address that the Raft log records for a member. If the member has itself reported a different
+     * address, first probes both to find the working one.
      */
     public void learnFromLog(long id, String address) {
         synchronized (this) {
@@ -161,8 +161,8 @@ public final class MemberAddressTracker implements GroupAddressBook {
     }
 
     /**
-     * Asks which member listens at an address. The future completes with the member's ID, or with 0 if there is no
-     * response or if the cluster ID or the incarnation does not match.
+     * Asks which member listens at an address. The future completes with the member's ID. It completes with 0 if there
+     * is no response, or if the responder belongs to another cluster or runs on an unexpected data directory.
      */
     public CompletableFuture<Long> memberAt(String address) {
         long clusterId = directory.member().clusterId();

@@ -16,8 +16,8 @@ import dev.coracle.raft.RawNode;
 import java.util.List;
 
 /**
- * The life cycle, worker threads and listeners of a member, which are created before the member's ID is known. Also
- * shuts down the member's components in order when it stops or fails to start.
+ * Holds a member's life cycle, worker threads and listeners. An instance is created before the member's ID is known. It
+ * also closes the member's components in order when the member stops or fails to start.
  */
 public final class MemberThreadsAndListeners {
 
@@ -141,8 +141,8 @@ public final class MemberThreadsAndListeners {
         try {
             part.close();
         } catch (Exception | OutOfMemoryError e) {
-            // Report the error only after a normal stop. After a failure, closing the Raft log would just repeat the
-            // original error.
+            // Log the exception only if the member is not stopping because of a failure. After a failure, closing the
+            // Raft log just throws the original error again.
             StopReason reason = lifecycle.stopReason();
             if (reason == null || reason.kind() != StopReason.Kind.FAILED) {
                 log.warn("while stopping: {}", e.toString());

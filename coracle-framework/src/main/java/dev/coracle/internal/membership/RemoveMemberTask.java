@@ -15,7 +15,9 @@ import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
 import java.util.List;
 
-/** Removes a member. A leader that is to be removed first transfers leadership, and the new leader removes it. */
+/**
+ * Removes a member. If that member is the leader, it first transfers leadership, and the new leader then removes it.
+ */
 public record RemoveMemberTask(long id) implements LeaderTaskWithoutResult {
     @Override
     public CallKind kind() {
@@ -44,9 +46,9 @@ public record RemoveMemberTask(long id) implements LeaderTaskWithoutResult {
             ConfState configuration = members.configuration();
             boolean lastVoter = configuration.voters().stream().allMatch(voter -> voter == id);
             if (!configuration.contains(id)) {
-                // The member has already been removed from this group. If it is a host, other groups may still have
-                // replicas on it, because a replaced host is removed from the root group before its replicas are moved.
-                // Wait until no such replica is left.
+                // The member has already been removed from this group. If the member is a host, it may still have
+                // replicas of other groups, so wait until they are gone. This happens when a host is replaced, because
+                // the host leaves the root group before its replicas are moved.
                 local.rules().awaitRelease(local, List.of(id), deadlineNanos, reply);
             } else if (lastVoter) {
                 reply.failed(ReplyCallbackFactory.refused(MemberIds.nameOf(id)

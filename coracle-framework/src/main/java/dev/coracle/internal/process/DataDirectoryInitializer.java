@@ -109,9 +109,9 @@ final class DataDirectoryInitializer {
     }
 
     /**
-     * Asks the other members whether this member has been removed from the cluster, in which case it will rejoin as a
-     * new member. Returns false without asking unless the member is configured with {@code founders} (the list of
-     * initial members). Only that setting lets a process bootstrap, restart and rejoin with the same configuration.
+     * Asks the other members whether this member has been removed from the cluster. If so, it will rejoin as a new
+     * member. Only a member that is configured with {@code founders} (the list of initial members) can rejoin without a
+     * change of its settings. For any other member, returns false without asking.
      */
     private boolean wasRemoved(ClusterIdentityFile found) throws StartException {
         if (!(settings.mode instanceof MemberConfiguration.Mode.Founders)

@@ -36,7 +36,7 @@ record RootGroupStorage(
         HostStartupExtension hosting)
         implements GroupStorage {
     /**
-     * The capacity of an in-memory log, as a multiple of the number of log bytes that the node keeps between snapshots.
+     * The capacity of an in-memory log, as a multiple of the size to which the log normally grows between snapshots.
      */
     private static final int MEMORY_CAPACITY_FACTOR = 4;
 

@@ -18,7 +18,7 @@ public final class BinaryValueWriter {
     private int length;
     private int depth;
 
-    /** Enters a nested record. */
+    /** Increments the nesting depth of records. */
     void enter() {
         if (++depth > MAX_DEPTH) {
             throw new IllegalArgumentException(

@@ -67,9 +67,9 @@ public record CodecSchema(List<Part> codecs, List<Type> types) {
     }
 
     /**
-     * Returns the combined schema of a member's command, result and state codecs, and of the additional codecs in
-     * {@code further}. Each key of that map is a name that says what the codec is used for. When an older Coracle
-     * version reads the schema, it ignores the codecs whose names it does not know.
+     * Returns the combined schema of a member's command, result and state codecs, and of the codecs in {@code further}.
+     * That map's keys name the purpose of each codec. An older Coracle version that reads the schema ignores the names
+     * that it does not know.
      */
     public static CodecSchema of(
             Codec<?> commands, Codec<?> results, @Nullable Codec<?> state, Map<String, Codec<?>> further) {

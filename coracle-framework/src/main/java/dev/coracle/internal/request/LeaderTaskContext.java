@@ -40,7 +40,10 @@ public record LeaderTaskContext(
         long electionNanos) {
     private static final String REPLICATING = "StateReplicate";
 
-    /** Proposes an encoded command, including its envelope, if the {@link CommandAdmissionGate} admits it. */
+    /**
+     * Proposes a command if the {@link CommandAdmissionGate} admits it. The command must already be encoded in its
+     * {@code EntryEnvelope}.
+     */
     public void propose(
             byte[] data, CommandAppendPreconditions needed, long deadlineNanos, Reply<@Nullable Object> reply) {
         commands.pass(
@@ -53,9 +56,9 @@ public record LeaderTaskContext(
     }
 
     /**
-     * Calls {@code next} on the applier thread with the current membership, or fails if this node is not the leader. A
-     * linearizable read comes first, because a new leader may not yet have applied its predecessors' entries and would
-     * decide on a stale membership.
+     * Calls {@code next} on the applier thread with the current membership, or fails {@code reply} if this node is not
+     * the leader. Performs a linearizable read first, because a new leader may not yet have applied the membership
+     * changes of earlier leaders.
      */
     public void withMembership(long deadlineNanos, Reply<?> reply, Consumer<Membership> next) {
         node.read(deadlineNanos, ReplyCallbackFactory.onDone(reply, index -> {

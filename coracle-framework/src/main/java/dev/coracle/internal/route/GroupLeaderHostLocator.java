@@ -24,16 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class GroupLeaderHostLocator implements LeaderLocator {
     /**
-     * How long this sender tells replicas not to forward its requests, after one of the group's hosts has become
-     * unreachable. For a while, a replica may still regard the unreachable host as the leader. A request forwarded to
-     * that host would end with an unknown outcome. After this time forwarding is allowed again, because the host may be
-     * a working leader that only this sender cannot reach.
+     * How long replicas are told not to forward this process's requests after one of the group's hosts has become
+     * unreachable. A replica may still regard that host as the leader, and a request forwarded to it would have an
+     * unknown outcome. The ban is temporary, because the host may be a working leader that only this process cannot
+     * reach.
      */
     private static final long RELAY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(2500);
 
     /**
-     * How long this sender trusts a replica's report of who the leader is. During this time, other replicas may forward
-     * this sender's queries to the reported leader.
+     * How long this process trusts a replica's report of who the leader is. During this time, it allows followers to
+     * forward its queries to that leader.
      */
     private static final long VOUCHED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -64,8 +64,8 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
     private volatile Vouched vouched = new Vouched(0, 0);
 
     /**
-     * The last {@link MonitoredPeer#heard} future to which this locator added a callback that retries the waiting
-     * requests. It is remembered so that the callback is not added to the same future twice.
+     * The {@link MonitoredPeer#heard} future that most recently got a callback to retry the waiting requests. This
+     * field prevents adding that callback to the same future twice.
      */
     private volatile @Nullable Object awaited;
 
@@ -120,7 +120,7 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
         return "group \"" + group + "\": " + text;
     }
 
-    /** Implements {@link #locate} for a group whose replicas are known. */
+    /** Chooses the host for a request, given the group's replicas. See {@link #locate}. */
     protected final @Nullable RequestDestination choose(RetryingRequest<?> attempt, long nowNanos, GroupMetadata row) {
         long leader = leader();
         long host = isUp(leader, nowNanos) ? leader : otherHost(row.replicas(), nowNanos);
@@ -141,9 +141,9 @@ public abstract class GroupLeaderHostLocator implements LeaderLocator {
             }
             return null;
         }
-        // Prefer to send a query directly to the leader, because this sender can then ask the leader whether the query
-        // hangs. Allow a follower to forward the query only if two conditions hold: this sender cannot reach the
-        // leader, and a replica has recently confirmed who the leader is.
+        // Send a query directly to the leader if possible, because this process can then ask the leader whether the
+        // query hangs. Let a follower forward the query only if this process cannot reach the leader, and a replica has
+        // recently confirmed who the leader is.
         boolean direct = attempt.task().isRepeatedAsQuery() && (host == leader || !isVouched(leader, nowNanos));
         return toHost(host, peer, row, !direct && mayRelay(row.replicas(), nowNanos));
     }

@@ -172,9 +172,9 @@ public final class MonitoredPeer {
     }
 
     void onError(Throwable error) {
-        // An OVERLOADED error normally comes from the peer, and so proves that the peer is alive. But if calls are
-        // overdue, they may have exhausted this process's own limit on pending calls, which causes the same error
-        // locally.
+        // An OVERLOADED error normally comes from the peer, and so proves that the peer is alive. It proves nothing
+        // while calls are overdue. Those calls may have used up the local limit on pending calls, and then this process
+        // raises the error itself.
         if (!hasOverdueTries && RpcClientUtils.is(CallException.Kind.OVERLOADED, error)) {
             markAlive();
         }
@@ -263,8 +263,8 @@ public final class MonitoredPeer {
     }
 
     private synchronized boolean maybeUnwatch(Object own) {
-        // Set chain to null, which marks the peer as unmonitored, before checking for pending calls. A call that is
-        // added concurrently is then either seen by the check, or restarts the monitoring itself.
+        // First mark the peer as unmonitored, by setting the field to null, and only then check for pending calls. If a
+        // call is added concurrently, either this check sees the call, or the adding thread restarts the monitoring.
         chain = null;
         if (!pending.isEmpty()) {
             chain = own;

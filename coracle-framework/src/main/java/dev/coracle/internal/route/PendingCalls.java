@@ -49,7 +49,7 @@ final class PendingCalls<T extends PendingCalls.Call> {
         pages.add(newest);
     }
 
-    /** Adds a call that has never been in a set. */
+    /** Adds a call. Each call may be added only once. */
     void add(T call) {
         Page<T> page = newest;
         int slot = page.claimed.getAndIncrement();

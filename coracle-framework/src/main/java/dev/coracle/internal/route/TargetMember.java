@@ -19,8 +19,8 @@ public final class TargetMember {
     private final RequestClockAndTimeouts sender;
 
     /**
-     * The latest status that the member has reported, or null if there is none. If the status reports a slow query, the
-     * status is discarded when that query completes.
+     * The latest status that the member has reported, or null. A status that names a slow running query is reset to
+     * null when that query completes.
      */
     volatile @Nullable Report report;
 

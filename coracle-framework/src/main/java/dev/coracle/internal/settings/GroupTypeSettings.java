@@ -12,10 +12,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The internal contents of a {@code GroupType}.
+ * The settings behind a public {@code GroupType}.
  *
- * @param parts creates the application's objects for a replica, given the group's name and the host's environment
- * @param isService whether those objects include a service
+ * @param parts creates a replica's state machine and service, given the group's name and the host's environment
+ * @param isService whether each replica has a {@code GroupService}
  * @param template the settings that all replicas share (codecs, checks, limits and kind), without a state machine
  * @param listeners factories that each create a listener, given a group's name
  * @param ownApplier whether each replica has a dedicated thread for its state machine
@@ -31,19 +31,19 @@ public record GroupTypeSettings<C, R extends @Nullable Object, S extends StateMa
      * The objects that the application creates for one replica.
      *
      * @param machine the state machine
-     * @param service the service that owns the state machine
-     * @param check the service's validation of commands
+     * @param service the {@code GroupService} that owns the state machine
+     * @param check the function with which that service validates a command
      */
     public record Parts<C, S>(S machine, Object service, Consumer<C> check) {}
 
     /**
-     * Returns a copy of these settings that uses the {@code addsNoEffects} predicate of {@code declared}, which is the
-     * group type as the host declared it.
+     * Returns a copy of these settings with the {@code addsNoEffects} predicate taken from {@code declared}, the host's
+     * own declaration of this group type.
      *
-     * <p>The copy is meant for a client that runs inside a host. The leader may accept such a client's commands without
-     * decoding and checking them again. The client must therefore apply the same predicate as the host.
+     * <p>The copy is for a client that runs inside a host. Such a client must use the host's predicate, because the
+     * leader may accept its commands without checking them again.
      */
-    @SuppressWarnings("unchecked") // Group types with the same name are assumed to have the same command class.
+    @SuppressWarnings("unchecked") // Assumes that group types with the same name have the same command class.
     public GroupTypeSettings<C, R, S> withAddsNoEffectsOf(GroupTypeSettings<?, ?, ?> declared) {
         MemberConfiguration<C, R, S> copy = template.copy();
         copy.addsNoEffects = (Predicate<? super C>) declared.template.addsNoEffects;

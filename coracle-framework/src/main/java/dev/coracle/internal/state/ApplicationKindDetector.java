@@ -13,21 +13,23 @@ import java.util.concurrent.CompletableFuture;
  * that information. Merely decoding the data would prove nothing, because a byte-array codec accepts any data.
  */
 public final class ApplicationKindDetector {
-    /** The first bytes of a store's snapshot, in all versions that do not record the cluster kind. */
+    /**
+     * The first bytes of a key-value store's snapshot, as written by the old versions that this class must recognize.
+     */
     private static final byte[] STORE_SNAPSHOT = {'C', 'S', 'T', 'O'};
 
     /**
-     * The first bytes of the command that binds a store to its cluster, in all versions that do not record the cluster
-     * kind.
+     * The first bytes of the command with which a key-value store records its cluster's ID, as written by the old
+     * versions that this class must recognize.
      */
     private static final byte[] STORE_COMMAND = {8, 7};
 
     /**
-     * The result of the detection.
+     * Says which kind of application wrote a member's data.
      *
      * @param index the log index of the snapshot or command that was inspected
-     * @param kind whether the data belongs to the key-value store or to an application. The data does not show which
-     *     application
+     * @param kind either the key-value store or a custom application. Different custom applications cannot be told
+     *     apart
      */
     public record Evidence(long index, String kind) {}
 

@@ -60,8 +60,8 @@ public final class AppliedEntryHashChain {
     private final ByteBuffer header = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + 1);
 
     /**
-     * A ring buffer of recent hashes. Each slot holds the low 32 bits of an index in its upper half, and the hash in
-     * its lower half. The buffer grows instead of overwriting slots until it has {@link #HISTORY_SIZE} slots.
+     * A ring buffer of recent hashes. Each slot packs the low 32 bits of a log index (upper half) and that index's hash
+     * (lower half). The buffer grows up to {@link #HISTORY_SIZE} slots, and only then are old slots overwritten.
      */
     private volatile AtomicLongArray recent = new AtomicLongArray(INITIAL_HISTORY_SIZE);
 
@@ -74,7 +74,8 @@ public final class AppliedEntryHashChain {
     private final AtomicLong index = new AtomicLong();
 
     /**
-     * The oldest index and hash that this member knows. Its {@code origin} is the log index at which hashing started.
+     * The start of this member's hash chain. After a reset, this is the hash that was taken from a snapshot or from the
+     * leader.
      */
     private volatile Point first = Point.BEGIN;
 
@@ -82,8 +83,8 @@ public final class AppliedEntryHashChain {
     private final AtomicInteger restoreSequence = new AtomicInteger();
 
     /**
-     * A future index whose hash will be saved in {@link #watchedPoint}, so that it stays available after it leaves the
-     * ring buffer.
+     * A log index that has not been reached yet. Its hash will be saved in {@link #watchedPoint}, and so outlasts the
+     * ring buffer of recent hashes.
      */
     private final AtomicLong watchedIndex = new AtomicLong(Long.MAX_VALUE);
 
@@ -112,10 +113,10 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Adds an entry that other members may apply differently, because they may have expired different client sessions;
-     * see {@link ClientSessionTable#isExpiryUncertain}. Such an entry is hashed differently from a normal entry. If
-     * only some members add the entry with this method, the members' hashes therefore differ, and a divergence is
-     * reported. Must be called on the applier thread.
+     * Hashes an entry that other members may apply differently, because they may have expired different client
+     * sessions; see {@link ClientSessionTable#isExpiryUncertain}. The hash differs from the one that {@code add} would
+     * produce. A divergence is therefore reported unless all members treat the entry alike. Must be called on the
+     * applier thread.
      */
     void addUncertain(long newIndex, long term, byte[] data) {
         add(newIndex, term, UNCERTAIN_ENTRY, data);
@@ -171,8 +172,8 @@ public final class AppliedEntryHashChain {
     }
 
     /**
-     * Saves the current hash as the result for {@code target}, the log index that was passed to {@code watch}. Called
-     * just before an entry with a higher index is hashed. Saves nothing if such an entry has already been hashed.
+     * Saves the current hash as the hash at {@code target}, the log index that was passed to {@code watch}. Called just
+     * before an entry beyond {@code target} is hashed. Saves nothing if the hash has already moved past {@code target}.
      */
     private void saveWatched(long target) {
         if (index() <= target) {
@@ -196,7 +197,10 @@ public final class AppliedEntryHashChain {
         return new Point(first.origin, index(), hash);
     }
 
-    /** Resets the chain to continue from a snapshot's or the leader's hash. Applier thread only. */
+    /**
+     * Restarts the hash chain from a hash that came from a snapshot or from the leader. Must be called on the applier
+     * thread.
+     */
     void restore(Point point) {
         AtomicLongArray empty = new AtomicLongArray(INITIAL_HISTORY_SIZE);
         restoreSequence.incrementAndGet();
@@ -217,7 +221,9 @@ public final class AppliedEntryHashChain {
         return restoreSequence.get() / 2;
     }
 
-    /** Returns the hash at an index, or null if the index is too old or has not been reached yet. */
+    /**
+     * Returns the hash at a log index, or null if that hash is no longer kept or the index has not been applied yet.
+     */
     @Nullable
     Point at(long target) {
         int sequence = restoreSequence.get();
@@ -234,8 +240,8 @@ public final class AppliedEntryHashChain {
         for (long i = target; i >= Math.max(begin.index, end - HISTORY_SIZE + 1) && i > 0; i--) {
             long slot = ring.getAcquire(position(ring, i));
             if ((int) (slot >>> 32) == (int) i) {
-                // Check that the applier thread has not overwritten the slots in the meantime, by restoring a snapshot
-                // or by wrapping around the ring buffer.
+                // The applier thread may have restored a snapshot or wrapped around the ring buffer during this search.
+                // In either case, the slot that was found cannot be trusted.
                 boolean valid = restoreSequence.get() == sequence && i > index() - HISTORY_SIZE;
                 return valid ? new Point(begin.origin, target, (int) slot) : null;
             }

@@ -17,12 +17,12 @@ public final class SkippedLogEntryTracker {
     /** The indexes to skip that the applier has not reached yet. */
     private final NavigableSet<Long> pending = new ConcurrentSkipListSet<>();
 
-    /** The indexes that have been skipped since startup, each with the configuration at that time. */
+    /** Maps each log index that was skipped since startup to the Raft membership at that index. */
     private final NavigableMap<Long, ConfState> skipped = new ConcurrentSkipListMap<>();
 
     /**
-     * The cluster ID that the {@code skipEntry} setting names. Log messages include this ID, because on a multi-group
-     * host it tells which group skipped a command.
+     * The cluster ID given in the {@code skipEntry} setting. Log messages include it to identify the group that skipped
+     * a command, since each group on a host has its own cluster ID.
      */
     private volatile long cluster;
 
@@ -36,8 +36,9 @@ public final class SkippedLogEntryTracker {
      * Registers a log entry whose command is to be skipped. Must be called before the applier starts. The entry need
      * not be in the log yet, because this member may be new or lagging.
      *
-     * <p>An entry with another cluster's ID is an error, and is not simply ignored. A recovered cluster has a new ID
-     * but keeps the old log. If it ignored the old setting, it would apply a command that the old cluster had skipped.
+     * <p>A setting that names another cluster is rejected rather than ignored. A recovered cluster keeps the old log
+     * but has a new ID. If the setting with the old ID were ignored, the new cluster would apply a command that the old
+     * one had skipped.
      *
      * @throws StartException if the entry's cluster ID differs from {@code clusterId}
      */
@@ -63,8 +64,8 @@ public final class SkippedLogEntryTracker {
     }
 
     /**
-     * Returns whether the command at the given log index must be skipped, and if so records that it was skipped. Must
-     * be called exactly once for each command.
+     * Returns whether the command at the given log index must be skipped, and if so records it as skipped. Must be
+     * called exactly once for each command in the log.
      */
     boolean take(long index, ConfState members) {
         if (pending.isEmpty() || !pending.remove(index)) {
@@ -100,9 +101,9 @@ public final class SkippedLogEntryTracker {
     }
 
     /**
-     * Discards the pending skip requests up to the given applied index, and logs a warning for each. Such a request
-     * named an entry that is not an application command. Only commands can be skipped, because skipping other entries
-     * would corrupt the membership or the sessions.
+     * Discards the skip requests that are still pending although their index has been applied, and logs a warning for
+     * each. Such a request named an entry that is not an application command. Skipping such an entry would corrupt the
+     * membership or the sessions.
      */
     void appliedTo(long index) {
         while (!pending.isEmpty() && pending.first() <= index) {

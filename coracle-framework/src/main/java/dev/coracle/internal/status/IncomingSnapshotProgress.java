@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** Tracks the progress and failures of the snapshots that a member receives. Thread-safe. */
 public final class IncomingSnapshotProgress {
     /**
-     * The number of initial attempts to receive a snapshot during which all received bytes count as progress. In later
-     * attempts, bytes count as progress only once the attempt has gotten further than all earlier attempts.
+     * During this many attempts to receive a snapshot, every received byte counts as progress. A later attempt counts
+     * as progress only once it has received more bytes than any earlier attempt.
      */
     private static final int COUNTED_ATTEMPTS = 3;
 
@@ -27,7 +27,7 @@ public final class IncomingSnapshotProgress {
     private long progress;
     private String lastFailure = "";
 
-    /** Sets a listener that runs on the writing thread after each MiB received. */
+    /** Sets a listener that is called after each MiB of a snapshot, on the thread that stores the data. */
     public void onStep(Runnable listener) {
         onStep = listener;
     }

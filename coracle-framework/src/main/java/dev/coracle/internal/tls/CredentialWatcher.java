@@ -4,9 +4,9 @@ import dev.coracle.World;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Polls credential files for changes, as long as the credentials are in use. Polling stops when the credentials are
- * unused, because a scheduled task would prevent the application's class loader from being garbage collected. The next
- * use reloads the files and resumes polling. A running member or an open connection uses its credentials every second.
+ * Polls credential files for changes while the credentials are in use. A running member or an open connection counts as
+ * using them. Polling stops while they are unused, because a scheduled task would prevent the application's class
+ * loader from being garbage collected. The next use reloads the files and resumes polling.
  */
 public final class CredentialWatcher {
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(3);

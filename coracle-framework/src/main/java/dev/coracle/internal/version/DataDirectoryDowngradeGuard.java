@@ -42,9 +42,9 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
     private final World.Worker worker;
 
     /**
-     * The number of member additions in progress on this member. An addition increments the counter before it reads the
-     * directory's minimum version, and a change of that version reads the counter after writing. Either the addition
-     * sees the new version, or the change sees the addition.
+     * The number of nodes that this member is currently adding to the cluster. An addition increments this counter and
+     * then reads the directory's minimum version. An update of that version writes it and then reads this counter. So
+     * if the two run concurrently, at least one notices the other.
      */
     private final AtomicInteger additions = new AtomicInteger();
 
@@ -68,7 +68,7 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
         this.worker = worker;
     }
 
-    /** Refuses to start a version that is older than the directory's minimum version. */
+    /** Throws if this process's version is older than the minimum version that the data directory requires. */
     public static void requireAtStart(MemberConfiguration<?, ?, ?> settings, DataDirectory directory)
             throws StartException {
         CompatibilityVersion floor = directory.member().floor();
@@ -99,7 +99,10 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
         }
     }
 
-    /** Durably raises the directory's minimum version, provided that this member's own version satisfies it. */
+    /**
+     * Durably raises the data directory's minimum version to {@code floor}. Does nothing if this member itself is older
+     * than {@code floor}.
+     */
     CompletableFuture<MemberVersionRpc.Answer> raise(CompatibilityVersion floor) {
         if (floor.isNone() || !own.covers(floor)) {
             return CompletableFuture.completedFuture(
@@ -118,14 +121,14 @@ public final class DataDirectoryDowngradeGuard implements NewMemberCompatibility
     }
 
     /**
-     * Writes a new minimum version to the data directory. Returns an empty string on success. Otherwise returns the
-     * reason why the new minimum cannot be relied on yet, for example because this member is adding a node that may not
-     * know it.
+     * Writes a new minimum version to the data directory, and returns an empty string on success. Otherwise returns the
+     * reason why the minimum is not guaranteed yet. For example, this member may be adding a node that has not received
+     * the new minimum.
      */
     private String write(CompatibilityVersion floor) {
         if (directory.member().state() == ClusterIdentityFile.State.NEW) {
-            // A minimum version in this directory would guarantee nothing yet. Until the first start has finished, a
-            // process with a different data directory may still take this member's ID.
+            // This member has not finished its first start, so a process with another data directory may still take
+            // over its ID. A minimum version in this directory would not bind that process.
             return "has not finished its first start";
         }
         try {

@@ -31,20 +31,20 @@ public interface MemberVersionProvider {
     OptionalLong anyOnHeap();
 
     /**
-     * Runs {@code send}, or fails {@code reply} if any member is known to run a version older than {@code needed}. This
-     * check is used for commands of the earliest format levels, which cannot be recorded in the log as the cluster's
-     * minimum version. A member whose version is unknown is ignored, because earlier releases also allowed these
-     * commands while a member was down.
+     * Runs {@code send}, unless a member is known to run a version older than {@code needed}, in which case
+     * {@code reply} fails. This check protects commands that need one of the earliest data formats, because the log
+     * cannot record those formats as the cluster's minimum. For compatibility with earlier releases, a member whose
+     * version is unknown does not block the command.
      */
     void unlessAnyIsOlder(CompatibilityVersion needed, long deadlineNanos, Reply<?> reply, Runnable send);
 
     /**
-     * Determines the highest version that the cluster may require automatically, without an operator's confirmation. To
-     * do so, asks the cluster's initial members whether an older release has ever run in the cluster.
+     * Determines how far the cluster may raise its minimum version without an operator's confirmation. To do so, asks
+     * the cluster's initial members whether an older release has ever run in the cluster.
      *
      * <p>The result is passed to {@code next} within an election timeout, on any thread. It is
-     * {@link CompatibilityVersion#NONE} if a release below format level 8 may have run. It is an empty optional if one
-     * of the initial members does not respond.
+     * {@link CompatibilityVersion#NONE} if a release older than version 8 of the data format may have run. It is an
+     * empty optional if one of the initial members does not respond.
      */
     void askFounders(Consumer<Optional<CompatibilityVersion>> next);
 }

@@ -28,8 +28,8 @@ public final class GrpcNetworkFactory implements World.Networks {
     private static final int STORE_CALLS = 40_000;
 
     /**
-     * The maximum number of concurrent RPC calls of a host. One group may use only three quarters of them, so the limit
-     * is chosen to give a hosted store as many calls as a standalone store.
+     * The maximum number of concurrent RPC calls of a host. One group may use only three quarters of this limit. The
+     * factor of 4/3 therefore allows a store on a host as many calls as a standalone store.
      */
     private static final int HOST_CALLS = STORE_CALLS * 4 / 3;
 
@@ -38,8 +38,9 @@ public final class GrpcNetworkFactory implements World.Networks {
     private static int maxCalls(String clusterKind) {
         return switch (clusterKind) {
             case ApplicationKindCompatibility.STORE -> STORE_CALLS;
-            // A client of multi-group hosts already limits the pending calls for each group, so its transport has no
-            // overall limit. With an overall limit, a flood of calls could also make the client's pings fail.
+            // Set no overall limit for a client of multi-group hosts, because that client already limits the pending
+            // calls of each group. A flood of calls could exhaust an overall limit, and the client's pings would then
+            // fail.
             case ApplicationKindCompatibility.HOST -> Integer.MAX_VALUE;
             default -> GrpcTransportConfig.DEFAULT_MAX_CALLS;
         };
@@ -78,8 +79,8 @@ public final class GrpcNetworkFactory implements World.Networks {
         // they lose their streaming connection.
         config.grpcThreads(binding.dialect() == Dialect.NATIVE ? threads : 0);
         if (host) {
-            // Limit the queue by heap size, since hundreds of groups can together fill it for a host that has stopped
-            // reading.
+            // Keep each send queue small relative to the heap. If the receiving host stops reading, hundreds of groups
+            // can together fill the queue.
             config.maxQueueBytes(Math.min(Runtime.getRuntime().maxMemory() / 16, MAX_HOST_QUEUE_BYTES));
             config.ioThreads(threads);
         }

@@ -11,24 +11,23 @@ import org.jspecify.annotations.Nullable;
  * <p>A group may use up to a quarter of the memory that the other groups leave free. A hung or overloaded group
  * therefore cannot starve the others.
  *
- * <p>Two exceptions guarantee progress. A group may always use a few kilobytes. And a group that holds nothing may
- * acquire one item of any size, unless the whole budget is used up. That last check ignores a limited amount of memory
- * held by hung groups, because they may never release it.
+ * <p>Two rules guarantee progress. First, a group may always use a few kilobytes. Second, a group that holds no memory
+ * may acquire one item of any size, unless the whole budget is used up. Hung groups may never release their memory, so
+ * up to a limit, that memory does not count as using up the budget.
  */
 public final class ByteBudget {
     /** The number of bytes that each Raft group may always use, even if the budget is exhausted. */
     private static final int GUARANTEED_BYTES = 8 << 10;
 
     /**
-     * The minimum size of a budget, as a multiple of the size of the largest item. With this size, the largest item
-     * still fits after eight Raft groups have each acquired as much memory as they are allowed to, and have not
-     * released it.
+     * The minimum size of a budget, as a multiple of the size of the largest item. The factor is chosen so that a group
+     * can still acquire the largest item while eight other groups each hold as much memory as they may.
      */
     private static final int MIN_ITEMS = 16;
 
     /**
-     * Limits how far hung Raft groups can push the memory usage beyond the budget. Hung groups may never release their
-     * memory, so it is not counted against other groups, up to this multiple of the budget's size.
+     * The maximum amount of memory held by hung Raft groups that is not counted against the budget, as a multiple of
+     * the budget's size. Such memory may never be released, so counting it would block the other groups.
      */
     private static final int MAX_HANGING_SIZES = 3;
 
@@ -38,12 +37,12 @@ public final class ByteBudget {
     /** The total number of bytes that all shares have acquired. */
     private long used;
 
-    /** The part of {@link #used} that is held by Raft groups that are hung and cannot release it. */
+    /** The number of bytes that hung Raft groups hold and cannot release. They are included in {@link #used}. */
     private long hanging;
 
     /**
-     * The shares that are waiting for free memory, oldest first. A share that already holds some memory is not queued
-     * here. It needs no wake-up, because its owner retries whenever it releases part of that memory.
+     * The shares that are waiting to be woken when memory becomes free, oldest first. Only shares that hold no memory
+     * wait here. Any other share needs no wake-up, because its owner retries whenever it releases memory.
      */
     private final ArrayDeque<Share> waiting = new ArrayDeque<>();
 
@@ -179,8 +178,8 @@ public final class ByteBudget {
     }
 
     /**
-     * Reserves free capacity for the waiting shares and then wakes them, so that a busy share cannot take the capacity
-     * first.
+     * Reserves free memory for each waiting share, and then wakes that share. Reserving first prevents another share
+     * from taking the memory in between.
      */
     private void serveWaiting() {
         for (Share next = reserveForNext(); next != null; next = reserveForNext()) {
@@ -261,8 +260,8 @@ public final class ByteBudget {
         }
 
         /**
-         * Acquires the given number of bytes if the budget allows it, and returns true on success. Otherwise, the owner
-         * must retry when it is woken, and whenever it has released bytes itself.
+         * Tries to acquire the given number of bytes, and returns true on success. After a failure, the caller must
+         * retry when this share's wake-up callback runs, and also whenever the caller has released bytes.
          */
         public boolean takeOrWait(long bytes) {
             return budget == null || budget.takeOrWait(this, bytes);
@@ -283,9 +282,9 @@ public final class ByteBudget {
         }
 
         /**
-         * Releases memory that the budget set aside after a failed {@link #takeOrWait}, but that the owner has not
-         * acquired. Every owner that uses {@code takeOrWait} must call this, or the memory would stay unavailable to
-         * other shares.
+         * Releases any memory that is reserved for this share but was not acquired. The budget reserves memory before
+         * it wakes a share whose {@link #takeOrWait} has failed. Every user of {@code takeOrWait} must call this
+         * method, or that memory stays unavailable to other shares.
          */
         public void releaseReserved() {
             if (budget != null) {

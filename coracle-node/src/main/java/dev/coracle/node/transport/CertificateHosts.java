@@ -31,8 +31,8 @@ public final class CertificateHosts {
     private CertificateHosts() {}
 
     /**
-     * Turns off an engine's host name verification. This must happen before the engine receives the server's
-     * certificate.
+     * Turns off the JDK's host name verification for a TLS engine. Must be called before the engine receives the
+     * server's certificate.
      *
      * @return whether verification was on; if so, the caller must {@link #verify} the session before it sends any data
      */
@@ -45,7 +45,7 @@ public final class CertificateHosts {
         return algorithm != null && !algorithm.isEmpty();
     }
 
-    /** Checks that the server of a finished handshake has a certificate for the host. */
+    /** Checks that the server's certificate is valid for {@code host}. The TLS handshake must have finished. */
     public static void verify(SSLSession session, String host) throws SSLHandshakeException {
         String refusal;
         try {

@@ -18,7 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A child process of {@code race entities} that runs one host or all three. It responds to each command with a number.
+ * A child process of the {@code race entities} benchmark that runs one host or all three. It prints a metric whenever
+ * the benchmark requests one.
  */
 final class AccountHost {
     static final int SHARDS = 4;
@@ -29,7 +30,10 @@ final class AccountHost {
         HEAP,
         /** The number of events that this process's publishers have received. */
         EVENTS,
-        /** The number of pending tasks and timers in all replicas. The command that a task returns is a timer. */
+        /**
+         * The number of pending tasks and timers in all replicas. A command that a finished task has returned counts as
+         * a timer until it is applied.
+         */
         TASKS_AND_TIMERS
     }
 

@@ -15,7 +15,9 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The state machine of {@code race groups}. It counts commands, and an empty command blocks it. */
+/**
+ * The state machine of the {@code race groups} benchmark. It counts commands, and sleeps when it applies an empty one.
+ */
 @SuppressWarnings("NullAway") // NullAway does not track nullable type arguments.
 final class BlockingCounter implements QueryableStateMachine<byte[], @Nullable Void> {
     static final GroupType<byte[], @Nullable Void, BlockingCounter> TYPE =

@@ -55,7 +55,7 @@ public final class RatisNode implements Node {
         server.start();
     }
 
-    /** The group of all nodes. */
+    /** Returns a group of all nodes. */
     static RaftGroup group(Site site) {
         return RaftGroup.valueOf(
                 GROUP,

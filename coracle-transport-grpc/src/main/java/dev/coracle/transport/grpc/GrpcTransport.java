@@ -71,7 +71,7 @@ import org.slf4j.LoggerFactory;
 public final class GrpcTransport implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
 
-    /** The timeout for each of the five steps of closing. The steps finish immediately unless something hangs. */
+    /** The timeout for each step of shutting down the transport. A step ends immediately unless something hangs. */
     private static final long CLOSE_MILLIS = 400;
 
     /**
@@ -160,8 +160,8 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Sets the {@code host:port} address that this node advertises when it opens a stream, so that a peer that does not
-     * know it yet can respond. By default, no address is advertised. May be called from any thread.
+     * Sets the {@code host:port} address that this node sends to a peer when it opens a stream. A peer that does not
+     * know this node's address yet can then respond. By default, no address is sent. May be called from any thread.
      *
      * @throws IllegalArgumentException if the address is invalid
      */
@@ -171,9 +171,9 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * Sets the IDs of this node's recent startups, which this node sends in its handshakes. Peers compare these IDs
-     * with those that they saw before, to detect that the node's data directory was copied. By default, no IDs are
-     * sent. May be called from any thread.
+     * Sets the IDs of this node's recent startups, which are sent in every handshake. A peer compares them with the IDs
+     * that it saw earlier, to detect that this node runs on a copy of its data directory. By default, no IDs are sent.
+     * May be called from any thread.
      *
      * @param starts one random ID for each time that a process started with this data directory, oldest first
      */
@@ -408,12 +408,12 @@ public final class GrpcTransport implements Transport {
     }
 
     /**
-     * The transport of one Raft group on a multi-group host. It shares the connections of the host's transport, and the
-     * group's node always passes group ID 0 to it.
+     * The transport of one Raft group on a multi-group host. It shares the connections of the host's transport. The
+     * group's node must call its methods with group ID 0, not with the group's real ID.
      *
-     * <p>A message is routed to the host whose ID equals the lower 32 bits of the receiver's member ID. Peer addresses
-     * are therefore set only on the host's transport. An incoming message is dropped if the group's node cannot accept
-     * it immediately.
+     * <p>The lower 32 bits of a member ID are the ID of the member's host, and messages are routed by that host ID.
+     * Peer addresses are therefore set only on the host's transport. An incoming message is dropped if the group's node
+     * cannot accept it immediately.
      */
     public final class Group implements Transport {
         private final LocalGroup local;

@@ -3,10 +3,10 @@ package dev.coracle.transport.grpc;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * A trust manager whose certificate authorities can be removed at run time. TLS normally checks certificates only
- * during a full handshake, so a removal would not affect existing connections. If the first trust manager in a
- * transport's credentials implements this interface, the transport also rechecks open connections and resumed sessions
- * after each removal, and closes those that are no longer trusted.
+ * A trust manager whose certificate authorities can be removed at run time. TLS checks certificates only during a full
+ * handshake, so a removal would normally not affect existing connections. With this trust manager, the transport
+ * rechecks open connections and resumed sessions after each removal, and closes those that are no longer trusted. It
+ * must be the first trust manager in the transport's credentials.
  *
  * <p>When the value of {@link #withdrawals} or {@link #signerChanges} changes, the transport moves its traffic to new
  * outgoing connections. Requests on an outgoing connection that is no longer trusted get five seconds to finish.

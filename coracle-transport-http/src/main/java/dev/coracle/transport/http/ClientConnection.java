@@ -221,7 +221,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         return request;
     }
 
-    /** Adds the headers that identify this node and its cluster to a request. */
+    /** Sets a request's headers that identify this node and its cluster. */
     final HttpRequest signed(HttpRequest request, @Nullable Long receiver) {
         HttpHeaders headers = request.headers();
         headers.set(Protocol.CLUSTER_ID, Protocol.hex(context.config.clusterId));

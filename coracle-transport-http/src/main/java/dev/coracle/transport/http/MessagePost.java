@@ -14,8 +14,9 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Receives one message that a peer sent by POST. An embedded snapshot is stored durably before the message is
- * delivered. Only snapshot messages may exceed the frame size, and only one such message is held in memory at a time.
+ * Receives one Raft message that a peer sent by HTTP POST. If the message contains a snapshot, the snapshot is stored
+ * durably before the message is delivered. Only snapshot messages may exceed {@code maxFrameBytes}, and only one such
+ * oversized message is held in memory at a time.
  */
 final class MessagePost implements Exchange {
     private static final int LEAST_BUFFER_BYTES = 1 << 10;
@@ -68,9 +69,9 @@ final class MessagePost implements Exchange {
     }
 
     /**
-     * Checks whether a message that exceeds the frame size may be received. It must be a snapshot, and no other such
-     * message may be in progress. The message type is read from the first two bytes, where every etcd version encodes
-     * it.
+     * Checks whether a message larger than {@code maxFrameBytes} may be received. It must be a snapshot, and no other
+     * oversized message may be arriving. Every etcd version encodes the message type in the first two bytes, so only
+     * those are inspected.
      */
     private boolean mayBeLong(long total) {
         if (body[0] != TYPE_TAG || body[1] != MessageType.INSTALL_SNAPSHOT.ordinal()) {

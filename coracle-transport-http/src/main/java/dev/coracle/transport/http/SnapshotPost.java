@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives a snapshot by POST: a framed message, followed by the data until the end of the request. The data is written
- * on the disk threads as it arrives, and reading pauses meanwhile. Once the data is durable, the message is delivered,
- * and only then does the sender get a response.
+ * Receives a snapshot by HTTP POST. The request body is a Raft message, followed by the snapshot's data. Disk threads
+ * write the data as it arrives, and reading from the socket pauses during each write. Once the data is durable, the
+ * message is delivered, and only then does the sender get a response.
  */
 final class SnapshotPost implements Exchange {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);

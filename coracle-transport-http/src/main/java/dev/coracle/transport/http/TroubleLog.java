@@ -3,7 +3,10 @@ package dev.coracle.transport.http;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs the failures of an operation that is retried constantly, but only when the reason changes. */
+/**
+ * Logs the failures of an operation that is retried constantly. A failure is logged as a warning only if its reason
+ * differs from the last one.
+ */
 final class TroubleLog {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 

@@ -57,7 +57,6 @@ record DumpSnapshot(long index, long term, List<Long> voters, List<Long> learner
         throw EtcdReaderException.error("snap: no available snapshot");
     }
 
-    /** Parses one snapshot file. */
     private static final class Parser {
         private final DumpBytes bytes;
         private final List<Long> voters = new ArrayList<>();
@@ -130,7 +129,7 @@ record DumpSnapshot(long index, long term, List<Long> voters, List<Long> learner
             }
         }
 
-        /** Parses a configuration. If the field occurs more than once, its lists are concatenated. */
+        /** Parses a {@code ConfState} message. If a snapshot has several, their member lists are concatenated. */
         private void onConfState(long from, long to) throws IOException, EtcdReaderException {
             DumpProtobuf in = new DumpProtobuf(bytes, "ConfState", from, to);
             while (in.next()) {

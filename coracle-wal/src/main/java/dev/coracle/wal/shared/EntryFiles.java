@@ -104,16 +104,16 @@ final class EntryFiles {
     }
 
     /**
-     * Checks whether more entries may be appended to a file. A file with many released (compacted) entries is not
-     * continued, because only whole files can be deleted.
+     * Checks whether more entries may be appended to a file. Returns false if the file is full, or if many of its
+     * entries have been compacted. In the latter case, a new file is started so that this one can be deleted sooner.
      */
     private boolean mayContinue(EntryFile file, long released) {
         return file.length() < fileBytes && file.spanOf(released + 1).start() <= fileBytes / 32;
     }
 
     /**
-     * Appends entries to a file until it is full, and returns the number of entries written. The newly written blocks
-     * are added to {@code spans}.
+     * Appends entries to a file until it is full, and returns the number of entries written. Adds the index range and
+     * byte range of each chunk written to {@code spans}.
      */
     private int appendToFile(long key, Path path, List<EntryFile.Span> spans, List<Entry> entries) throws IOException {
         boolean isNew = spans.isEmpty();
@@ -198,8 +198,9 @@ final class EntryFiles {
     }
 
     /**
-     * Checks that a group's files are at least as long as recorded, and in {@code WRITE} mode truncates them to that
-     * length. The truncation need not be synced, because data beyond that length is never read.
+     * Checks that each of a group's files has at least the length that {@code group} records for it. In {@code WRITE}
+     * mode, also truncates longer files. The truncation need not be synced, because data beyond the recorded length is
+     * never read.
      */
     void reconcile(GroupLog group, Disk.Mode mode) throws GroupStorageException {
         for (EntryFile file : group.files()) {

@@ -46,7 +46,7 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
 
     @Override
     public CompletableFuture<Page<String, Integer>> keys(String after, int limit) {
-        // With any schema ID but 0, the leader returns the states without converting them.
+        // Only the keys are needed. Pass a non-zero schema ID (1), so that the leader does not convert the states.
         return MergedShardResultPage.of(
                         router,
                         new ShardRequest.ListStates(after, limit, 0, 1),
@@ -107,9 +107,9 @@ public record EntityAdminClient(EntityShardRouter router) implements EntityAdmin
                         Mode.ADMINISTRATION,
                         null,
                         answer -> ShardRequest.ListPaused.CLASSES.decode(answer.orThrow())))
-                // Do not start the reduction from a completed CompletableFuture, because the result would then be a
-                // plain CompletableFuture too. Unlike the router's futures, a plain one cannot detect a blocking join
-                // inside a handler, and joining it would hang a simulation.
+                // Reduce without an initial value, so that the result is derived from one of the router's futures.
+                // Unlike a plain CompletableFuture, such a future detects a blocking join inside a handler, and can be
+                // joined in a simulation without hanging.
                 .reduce((some, others) -> some.thenCombine(
                         others,
                         (one, other) ->

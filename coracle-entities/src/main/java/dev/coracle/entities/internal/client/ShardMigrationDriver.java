@@ -11,11 +11,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Migrates the shards of an entity type one after another, with one request per step. Each shard stores its progress, so
- * a step can be repeated, and another client can continue.
+ * Migrates the shards of an entity type one after another, in steps of one request each. Each shard stores its own
+ * progress. A step can therefore be retried, and another client can resume an interrupted migration.
  */
 final class ShardMigrationDriver {
-    /** How often in a row a step may fail, for example because its leader crashed, before the migration gives up. */
+    /**
+     * The maximum number of consecutive retries of a migration step. A step may fail, for example, because the shard's
+     * leader crashed.
+     */
     private static final int MAX_FAILURES = 2;
 
     private static final int MAX_LISTED_FAILURES = 20;
@@ -31,7 +34,7 @@ final class ShardMigrationDriver {
 
     CompletableFuture<MigrationReport> start() {
         CompletableFuture<MigrationProgress> first = request(0);
-        // Derive the result from a request, so that waiting for the result also works in a simulation.
+        // Create the result from the request's future. Waiting for a plain CompletableFuture would hang a simulation.
         CompletableFuture<MigrationReport> result = first.newIncompleteFuture();
         follow(first, 0, 0, result);
         return result;

@@ -12,9 +12,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an application has declared about the former schemas of an entity type. Immutable.
+ * The changes to an entity type's schema that the application has declared, such as renamed or dropped fields.
+ * Immutable.
  *
- * @param annotations each adds one declaration to a type, if the declaration concerns that type
+ * @param annotations callbacks that each record one declared change in a {@code ValueType}. A callback ignores the
+ *     types that its change does not concern
  * @param formerTables maps a table's former name to its current name, or to the empty string if the table is dropped
  * @param formerTasks maps a task type's former name to its current name, or to the empty string if the type is dropped
  */
@@ -100,7 +102,7 @@ public record DeclaredSchemaChanges(
                 });
     }
 
-    /** Returns the type of a codec's values, with these declarations added. */
+    /** Returns the type of a codec's values, annotated with the declared schema changes. */
     public ValueType typeOf(Codec.Shaped<?> codec) {
         ValueType root = SchemaSerializer.decode(codec.shape());
         SchemaSerializer.indexesOf(root).keySet().forEach(type -> annotations.forEach(each -> each.accept(type)));
@@ -158,7 +160,7 @@ public record DeclaredSchemaChanges(
         }
     }
 
-    /** Returns the exception for a name that is declared as former, but still exists. */
+    /** Returns the exception for a name that was declared as renamed or dropped, but is still in use. */
     public static IllegalArgumentException stillInUse(String formerName, String owner) {
         return new IllegalArgumentException("formerName: \"" + formerName + "\" is still in " + owner
                 + ". A name can be reused only after `coracle entities migrate`, once its declaration is deleted");

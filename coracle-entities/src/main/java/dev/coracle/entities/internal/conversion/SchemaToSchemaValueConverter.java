@@ -18,20 +18,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts values from the schema of their writer to the schema of a reader, by matching the names of fields.
+ * Converts a value from the schema with which it was written to the schema of the code that reads it. Fields are
+ * matched by name. Immutable after construction.
  *
- * <p>Creating a conversion also compares the two schemas. {@link #problems} lists the differences that can keep a value
- * from being converted. A conversion with problems still converts each value that those differences do not affect, which
- * is how an older version reads newer values. Immutable after construction.
+ * <p>The constructor compares the two schemas, and lists the incompatible differences in {@link #problems}. Values that
+ * those differences do not affect can still be converted. This lets an older application version read values that a
+ * newer version wrote.
  */
 public final class SchemaToSchemaValueConverter {
     /** How a conversion treats the writer's fields that the reader does not have. */
     public enum Mode {
-        /** Fails if such a field is not empty, unless the field was dropped or was renamed in place. */
+        /** Fails if the value has a non-empty field that the reader lacks, unless the field was dropped or renamed. */
         STRICT,
-        /** Like {@link #STRICT}, but does not assume that a field was renamed in place. */
+        /** Like {@link #STRICT}, but never infers from a field's position and type that the field was renamed. */
         DECLARED_ONLY,
-        /** Ignores such a field. Used for responses, which are never written back. */
+        /** Ignores fields that the reader lacks. Used for responses, which are never stored. */
         LENIENT
     }
 
@@ -41,23 +42,32 @@ public final class SchemaToSchemaValueConverter {
         Object apply(@Nullable Object value);
     }
 
-    /** Descriptions of the undeclared changes, each with the declaration that is missing. */
+    /** One message per schema change that the application has not declared. Each says what to declare. */
     public final Set<String> problems = new LinkedHashSet<>();
 
-    /** The fields that are assumed to be renamed in place, as {@code Type.field}, each with a warning. */
+    /**
+     * Maps each field that is assumed to be renamed, judging by its position and type, to a warning. The keys have the
+     * form {@code Type.field}.
+     */
     public final Map<String, String> assumedRenames = new LinkedHashMap<>();
 
-    /** The writer's types and fields for which the reader's declarations are used, as {@code Type} or {@code Type.field}. */
+    /**
+     * The writer's types and fields that a declared rename, drop or migration applies to, as {@code Type} or
+     * {@code Type.field}.
+     */
     public final Set<String> declarations = new TreeSet<>();
 
-    /** The writer's fields that the reader neither has nor drops, as {@code Type.field}. */
+    /** The writer's fields that the reader lacks and has not declared as dropped, as {@code Type.field}. */
     public final Set<String> unknownFields = new TreeSet<>();
 
     private final Mode mode;
     private final List<ValueMigration> migrations;
     private final Map<List<ValueType>, Step> steps = new HashMap<>();
 
-    /** The pairs of types that an enclosing trial conversion is comparing, which ends the recursion. */
+    /**
+     * The pairs of types that {@code passesTrial} is currently comparing. Prevents endless recursion on recursive
+     * types.
+     */
     private final Set<List<ValueType>> trials;
 
     private final Step root;
@@ -77,8 +87,8 @@ public final class SchemaToSchemaValueConverter {
     }
 
     /**
-     * Returns true if the reader can decode the writer's bytes without this conversion, and never misreads them. Releases
-     * before level 9 support only such changes.
+     * Returns true if the reader can correctly decode the writer's bytes without any conversion. Releases older than
+     * version 9 of Coracle's data format support only schema changes for which this is true.
      */
     public boolean isPositional() {
         return isPositional;
@@ -94,23 +104,23 @@ public final class SchemaToSchemaValueConverter {
      *
      * @throws IllegalArgumentException if the value is corrupt, or if the reader's schema cannot represent the value
      */
-    @SuppressWarnings("NullAway") // NullAway misses that the codec accepts null.
+    @SuppressWarnings("NullAway") // NullAway does not see that the codec accepts null.
     public byte[] convert(byte[] value, ValueSchema from, ValueSchema to) {
         return isPositional ? value : to.values.encode(root.apply(from.values.decode(value)));
     }
 
     /**
-     * Returns the step for one pair of types.
+     * Returns the function that converts a value of type {@code from} to type {@code to}.
      *
      * @param owner the reader's record that contains the value, or null
-     * @param place the name of the value in messages
+     * @param place the name of the value in error messages
      */
     private Step step(ValueType from, ValueType to, @Nullable ValueType owner, String place) {
         List<ValueType> pair = List.of(from, to);
         if (from.isScalar() || from.isContainer()) {
             return newStep(from, to, owner, place);
         }
-        // Register the pair before visiting its fields, which may refer back to the pair.
+        // Store a placeholder for this pair of types first, because the fields of a recursive type lead back to it.
         if (steps.putIfAbsent(pair, value -> value) == null) {
             steps.put(pair, newStep(from, to, owner, place));
         }
@@ -271,7 +281,7 @@ public final class SchemaToSchemaValueConverter {
         return false;
     }
 
-    /** Returns the conversion of an enum or a sealed interface. */
+    /** Returns a function that converts values of an enum or a sealed interface. */
     private Function<Object, @Nullable Object> choice(ValueType from, ValueType to) {
         boolean isEnum = from.kind.equals(ValueType.ENUM);
         Map<String, Step> options = new HashMap<>();
@@ -320,7 +330,10 @@ public final class SchemaToSchemaValueConverter {
         return value -> fail(to.name + " has no " + name + " in this version");
     }
 
-    /** Returns the declared migration whose source is closest to the writer's type, or null if none applies. */
+    /**
+     * Returns a declared migration from the writer's type to the reader's, or null if none applies. Prefers one whose
+     * source type has the writer's structure.
+     */
     private @Nullable ValueMigration findMigration(ValueType from, ValueType to) {
         return migrations.stream()
                 .filter(migration -> migration.produces(to)
@@ -342,9 +355,9 @@ public final class SchemaToSchemaValueConverter {
     }
 
     /**
-     * Returns true if the writer's type has replaced the reader's type by a migration, which cannot be reversed. A
-     * reader that lacks the migration may also be a later version that has deleted it. Such a reader has or drops each
-     * of the writer's fields.
+     * Returns true if the writer's type was produced by migrating the reader's type, so that the reader is outdated. A
+     * migration cannot be reversed. A newer reader that has merely deleted the migration is not outdated. It is
+     * recognized because it has, or declares as dropped, each of the writer's fields.
      */
     private static boolean isMigratedFrom(ValueType from, ValueType to) {
         boolean lacksField = from.kind.equals(ValueType.RECORD)

@@ -17,7 +17,10 @@ public record ValueMigration(
         return target.type.name.equals(type.name) && target.type.hasSameStructure(type);
     }
 
-    /** Calls the function. The argument and the result are in the representation of {@code Codec.ofShape}. */
+    /**
+     * Migrates one value. The argument and the result use the generic, class-independent form that
+     * {@code Codec.ofShape} describes.
+     */
     @Nullable
     Object apply(Object generic) {
         Object old = sourceCodec.decode(source.values.encode(generic));

@@ -12,7 +12,7 @@ public final class EntityStringValidator {
     public static final int MAX_KEY_BYTES = 256;
     public static final int MAX_REASON_CHARS = 500;
 
-    /** The pattern of valid names, which is the same as the framework's for groups and topics. */
+    /** The pattern of valid names. The names of Raft groups and topics follow the same pattern. */
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
     private EntityStringValidator() {}
@@ -96,8 +96,8 @@ public final class EntityStringValidator {
     }
 
     /**
-     * Describes a throwable by its class, message and top stack frame. Never throws, although the throwable's methods
-     * may be application code.
+     * Describes a throwable by its class, message and top stack frame. Returns only the class name if the throwable's
+     * own methods throw.
      */
     public static String describe(Throwable thrown) {
         try {

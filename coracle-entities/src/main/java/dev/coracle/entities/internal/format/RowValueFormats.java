@@ -29,8 +29,10 @@ public final class RowValueFormats {
      * The stored outcome of a command that had an idempotency key.
      *
      * @param fingerprint the command's checksum and length, used to detect that a different command reuses the key
-     * @param commandSchema the ID of the schema of the checksummed bytes, or 0 for the schema of untagged commands
-     * @param importedSchema that schema itself if the outcome was imported from another version, and otherwise null
+     * @param commandSchema the ID of the schema with which the command was encoded, or 0 if the encoded command named
+     *     no schema
+     * @param importedSchema the command's serialized schema if the outcome was imported from another version, and
+     *     otherwise null
      */
     public record Kept(
             long fingerprint,
@@ -40,16 +42,17 @@ public final class RowValueFormats {
             byte @Nullable [] importedSchema) {}
 
     /**
-     * The bounds of one entity's queue of messages that are waiting behind a failed or paused message.
+     * The start and end positions of one entity's message queue. The queue holds the messages that are waiting behind a
+     * failed or paused message.
      *
-     * @param readyId 0 while the queue is blocked. Once the queue is unblocked, its ID in the index of queues that are
-     *     ready to be processed
+     * @param readyId the queue's ID in the index of queues that are ready to be processed, or 0 while the queue is
+     *     blocked
      */
     public record Line(long first, long end, long readyId) {}
 
     /**
-     * A timer or message that has been set aside ("parked") because it failed or is paused. The record holds either the
-     * message itself, or the key of the timer's row.
+     * A timer or message that has been set aside ("parked") because it failed or is paused. For a message, this record
+     * holds the message itself. For a timer, it holds the key of the timer's row.
      *
      * @param forced whether an operator has requested the next attempt
      */

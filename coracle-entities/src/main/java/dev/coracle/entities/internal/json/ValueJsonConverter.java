@@ -12,9 +12,11 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between JSON and values in the representation of {@code Codec.ofShape}.
+ * Converts values to and from JSON. The values use the generic, class-independent form that {@code Codec.ofShape}
+ * describes.
  *
- * @param requiresPrimitives whether a missing field of a primitive type is an error, instead of having its default value
+ * @param requiresPrimitives whether a missing field of a primitive type is an error. If false, the field gets its
+ *     default value
  */
 record ValueJsonConverter(boolean requiresPrimitives) {
     static void write(ValueType type, @Nullable Object value, JsonGenerator out) throws IOException {
@@ -67,7 +69,10 @@ record ValueJsonConverter(boolean requiresPrimitives) {
         }
     }
 
-    /** Returns true for an optional that is written as its content or null. An optional of an optional is an array. */
+    /**
+     * Returns true if the type is an optional whose JSON is just its content, or null. This excludes an optional that
+     * contains another optional, whose JSON is an array.
+     */
     private static boolean isUnwrapped(ValueType type) {
         return type.kind.equals(ValueType.OPTIONAL) && !typeAt(type, 0).kind.equals(ValueType.OPTIONAL);
     }
@@ -84,10 +89,11 @@ record ValueJsonConverter(boolean requiresPrimitives) {
     }
 
     /**
-     * Converts a value that {@link JsonInput} has read.
+     * Converts JSON that {@link JsonInput} has parsed to a value of the given type.
      *
-     * @param step the value's name in its parent, such as {@code .cents} or {@code [3]}
-     * @throws IllegalArgumentException with a message that begins with the path from {@code step} to the invalid value
+     * @param step the value's field name or index within its parent, such as {@code .cents} or {@code [3]}
+     * @throws IllegalArgumentException if the JSON does not fit the type. The message begins with the path to the
+     *     invalid value
      */
     @Nullable
     Object read(String step, ValueType type, @Nullable Object json) {
@@ -126,7 +132,7 @@ record ValueJsonConverter(boolean requiresPrimitives) {
                 return ScalarTextConverter.parse(type.name, json.toString());
             }
         } catch (RuntimeException e) {
-            // The parsers' own messages do not tell what is expected.
+            // Ignore this exception. The one thrown below also says which format is expected.
         }
         throw invalid(json, ScalarTextConverter.expectation(type.name));
     }

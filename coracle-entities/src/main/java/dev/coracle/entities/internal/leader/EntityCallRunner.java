@@ -27,9 +27,9 @@ final class EntityCallRunner {
     private final ShardSchemas schemas;
 
     /**
-     * Whether a response has been produced for any request in this batch. If so, the batch must be written to the Raft
-     * log even if it changes nothing. The requests may have read outdated rows, and only the group's acceptance of the
-     * batch proves that they did not.
+     * Whether any request has been answered in the batch of changes that the leader will propose next. If so, the batch
+     * must be proposed even if it changes nothing. The responses may be based on outdated rows, and only the group's
+     * acceptance of the batch proves that they are not.
      */
     boolean hasAnswered;
 

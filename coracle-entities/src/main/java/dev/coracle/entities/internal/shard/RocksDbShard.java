@@ -35,8 +35,8 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
     protected void configure(Options options) {
         // Add a Bloom filter to the write buffer, since most lookups of idempotency keys and timers find nothing.
         options.setMemtableWholeKeyFiltering(true).setMemtablePrefixBloomSizeRatio(0.005);
-        // Compact long runs of tombstones even without scans. Otherwise a follower's first scan as leader would be
-        // slow.
+        // Make RocksDB compact files that contain many tombstones. A follower does not scan its rows, so its first scan
+        // after becoming leader would otherwise be slow.
         try (var compactor = TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(50_000, 25_000, 0)) {
             options.setTablePropertiesCollectorFactory(List.of(compactor));
         }
@@ -66,9 +66,9 @@ final class RocksDbShard extends RocksDbStateMachine<ShardRequest, ShardResponse
         }
 
         /**
-         * Scans a range of keys, and writes a range deletion for each part that the scan reports as empty. The scan
-         * holds the shard's lock, so that the database cannot be closed and no row can be written into such a part
-         * before the deletion.
+         * Scans a range of keys. If a subrange has many tombstones but no rows, writes a range deletion for it to speed
+         * up later scans. The shard's lock is held throughout. It prevents closing the database, and writing a row into
+         * such a subrange before the deletion.
          */
         @Override
         public void scan(byte[] from, byte[] end, boolean descending, BiPredicate<byte[], byte[]> visitor) {

@@ -58,7 +58,7 @@ public final class BlockedMessageQueues {
         set(letter.to(), new RowValueFormats.Line(line.first(), line.end() + 1, line.readyId()));
     }
 
-    /** Adds a message to its recipient's queue. If the recipient has no queue yet, the new queue is not blocked. */
+    /** Adds a message to its recipient's queue. If this creates the queue, marks the queue as ready to be processed. */
     public void setAside(Letter letter) {
         boolean isNew = !exists(letter.to());
         append(letter);

@@ -26,8 +26,9 @@ public record Limits(int connections, int calls, int streams, int watches, long 
     private static final long FULL_HEAP_BYTES = 192 << 20;
 
     /**
-     * Returns the default limits, based on this process's heap size and file descriptor limit. They leave file
-     * descriptors for the Raft log, and for the Raft port, which may use up to half of them.
+     * Returns the default limits, based on this process's heap size and file descriptor limit. The limits leave file
+     * descriptors free for the Raft log and the Raft port. The Raft port may use up to half of the process's
+     * descriptors.
      */
     public static Limits defaults() {
         long heapBytes = Runtime.getRuntime().maxMemory();

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Http2Requests extends Http2FrameListenerDecorator {
     /**
-     * The maximum number of open HTTP/2 streams per connection. The limit on calls is not sufficient, because a refused
-     * request does not count as a call, and its stream stays open if the client never reads the error.
+     * The maximum number of open HTTP/2 streams per connection. The server's limit on concurrent calls does not bound
+     * the streams. A refused request does not count as a call, but its stream stays open until the client has read the
+     * error.
      */
     private static final int MAX_STREAMS = 1024;
 

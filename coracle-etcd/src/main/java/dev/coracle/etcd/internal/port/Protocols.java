@@ -141,7 +141,7 @@ final class Protocols {
             context.fireChannelActive();
             ChannelHandlerContext guard = context.pipeline().context(TlsGuard.class);
             if (guard == null) {
-                // There is no TlsGuard, so the server's credentials do not use TLS.
+                // The pipeline has no TlsGuard handler, which means that the server does not use TLS.
                 context.pipeline().replace(this, null, new Admission());
             } else {
                 // Insert the Admission handler directly after the TLS handlers. It must not miss any data, and a single
@@ -152,8 +152,8 @@ final class Protocols {
     }
 
     /**
-     * Switches a connection to HTTP/1.1 if the TLS handshake did not select HTTP/2. For an HTTP/2 connection, it
-     * instead registers the connection with the JSON gateway, just before gRPC receives the first bytes.
+     * A handler that switches a connection to HTTP/1.1 if the TLS handshake did not select HTTP/2. If the connection
+     * does use HTTP/2, this handler registers it with the JSON gateway just before gRPC receives the first bytes.
      */
     private final class Admission extends ChannelInboundHandlerAdapter {
         @Override

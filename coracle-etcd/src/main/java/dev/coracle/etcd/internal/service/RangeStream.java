@@ -29,7 +29,7 @@ final class RangeStream implements StreamHandler {
     private final Backend backend;
     private final Call call;
 
-    /** Reads a range as a single chunk. */
+    /** Reads a whole key range without splitting it. */
     private final Function<KvRequest, CompletableFuture<Response>> wholeRange;
 
     /**
@@ -74,8 +74,8 @@ final class RangeStream implements StreamHandler {
             call.whenDone(request.serializable() ? backend.startedState() : backend.latestState(), state -> {
                 headerRevision = state.revision();
                 rest = get.revision() > 0 ? get : get.atRevision(headerRevision);
-                // Read the first chunk from the state that was just fetched, not from a newer one. If the store keeps
-                // little history, a newer state may no longer contain the requested revision.
+                // Read the first chunk from the store state that was just fetched. If the store keeps little history, a
+                // newer state may already have discarded the requested revision.
                 maybeSendChunk(state);
             });
         }

@@ -17,7 +17,7 @@ import java.nio.charset.StandardCharsets;
  * @param name the name of a timer or a key, as produced by {@link #nameOf}; otherwise empty
  * @param payload the encoded content, which must not be modified
  */
-@SuppressWarnings("ArrayRecordComponent") // equals() is never called on this record.
+@SuppressWarnings("ArrayRecordComponent") // The array is harmless, because equals() is never called.
 public record PendingSideEffect(EffectId id, long timeMillis, String name, byte[] payload) {
     /**
      * The estimated heap overhead of an item: this object, its ID, the payload's array header, and its slot in a list.
@@ -31,8 +31,8 @@ public record PendingSideEffect(EffectId id, long timeMillis, String name, byte[
     private static final int NAMED_OVERHEAD_BYTES = 160;
 
     /**
-     * Converts bytes to a name with one character per byte, so that the name survives a snapshot even if it is not
-     * valid Unicode.
+     * Converts the bytes of a timer's name or an idempotency key to a string with one character per byte. This
+     * preserves even bytes that are not valid Unicode.
      */
     public static String nameOf(byte[] bytes) {
         return new String(bytes, StandardCharsets.ISO_8859_1);

@@ -127,8 +127,8 @@ public final class GroupRecoverer {
             if (plan != null && row.clusterId() == clusterId) {
                 return null;
             }
-            // Ignore reports with a different cluster ID. Those hosts have a stale catalogue, and describe a replica of
-            // an earlier incarnation of the group.
+            // Ignore reports whose cluster ID is not the group's current one. They come from hosts with an outdated
+            // catalog, and describe an earlier group with the same name.
             facts.values().removeIf(told -> told.clusterId() != row.clusterId());
             facts.keySet().retainAll(row.hosts());
             List<Long> lost = row.hosts().stream()
@@ -180,9 +180,9 @@ public final class GroupRecoverer {
         }
 
         /**
-         * Refuses the recovery if the remaining replicas may still form a majority. The voters are taken from the
-         * configuration of the most up-to-date surviving replica. That configuration may be stale, so every unreachable
-         * replica is counted as a voter too.
+         * Refuses the recovery if the replicas that are not lost may still form a majority of the voters. The most
+         * up-to-date surviving replica supplies the list of voters. That list may be outdated, so every unreachable
+         * replica is assumed to be a voter too.
          */
         private void requireNoMajority(
                 GroupMetadata row, ReplicaRecoveryInfo best, List<Long> lost, List<Long> silent) {
@@ -203,9 +203,9 @@ public final class GroupRecoverer {
         }
 
         /**
-         * Returns true if every surviving replica has lost a majority of the voters that its own configuration lists.
-         * This can be true even though most replicas are running. During a replica move, the new replicas are not
-         * voters yet, so they cannot make up for lost voters.
+         * Returns true if no surviving replica can form a majority of the voters in its own configuration. This can
+         * happen during a replica move even though most replicas are running, because the new replicas are not voters
+         * yet.
          */
         private boolean allLackMajority(GroupMetadata row, List<Long> lost) {
             List<Long> sound = row.replicas().stream()

@@ -26,12 +26,12 @@ import java.util.stream.Collectors;
 
 /**
  * Finds message gaps, which are disagreements between a sending and a receiving group about which messages have been
- * delivered. An instance is used once, on the root group's worker.
+ * delivered. An instance is used once, on the root group's worker thread.
  *
- * <p>The search first asks every group which messages it has sent and received. Asking only the senders would not be
- * enough, because a sender that was restored from a backup may have forgotten a recipient. The groups respond at
- * different times, so a mismatch between their responses is only a suspected gap. The search then asks each sender to
- * compare its state with each suspected recipient, and to report the confirmed gaps.
+ * <p>First, every group is asked which messages it has sent and received. Receivers must be asked too, because a sender
+ * that was restored from a backup may have forgotten a recipient. A mismatch does not prove a gap, because the groups
+ * respond at different times. So in a second step, the sender confirms each mismatch by comparing its state with the
+ * recipient's.
  */
 final class MessageGapFinder {
     private final GroupLeaderTaskSender leaders;
@@ -92,8 +92,7 @@ final class MessageGapFinder {
         positions.forEach((sender, known) -> {
             Set<String> others = new TreeSet<>(known.delivered().keySet());
             if (isRestored(sender) && !others.isEmpty()) {
-                // Also request the sender's status, which is where it reports gaps with recipients that no longer
-                // exist.
+                // Also request the sender's status, which lists the message gaps between the sender and deleted groups.
                 requests.add(request(sender, OutboxAdminTask.of(OutboxAdminTask.Action.STATUS, "", 0), collect));
             }
             others.addAll(recipients.getOrDefault(known.identity(), Set.of()));

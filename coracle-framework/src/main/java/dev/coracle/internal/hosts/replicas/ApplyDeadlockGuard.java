@@ -5,7 +5,7 @@ import dev.coracle.internal.state.RunningCommandTracker;
 
 /** Prevents a state machine's {@code apply} from blocking on a request to any group of the same host. Thread-safe. */
 public final class ApplyDeadlockGuard {
-    @SuppressWarnings("ThreadLocalUsage") // Not static, because each host has its own guard.
+    @SuppressWarnings("ThreadLocalUsage") // The field is not static because each host needs its own.
     private final ThreadLocal<RunningCommandTracker> lastUsed = new ThreadLocal<>();
 
     void watch(RunningCommandTracker tracker) {

@@ -81,8 +81,8 @@ public final class HostWideReplicaStorage {
     }
 
     /**
-     * Opens a replica's log and snapshot stores. If the replica is the survivor of a recovery, its log is first
-     * converted for the recovered group.
+     * Opens a replica's log and snapshot stores. If a group that lost its majority is being recovered from this
+     * replica, first prepares the log for that recovery.
      */
     MemberLogAndSnapshotStores open(
             ReplicaMetadata replica,
@@ -113,8 +113,8 @@ public final class HostWideReplicaStorage {
         try (LogStore log = storage.openLog(replica.key())) {
             LogStore.Recovered found = log.recover(0);
             if (found.hardState().term() > seed.term()) {
-                // The log was already prepared during an earlier start. The term can be higher than the recovery's term
-                // only if the replica has started an election after that.
+                // An earlier start has already prepared this log for the recovery. Only an election after that
+                // preparation can have raised the term above the recovery's term.
                 return;
             }
             agreementsOf(replica.key()).beforeRecovery(found.lastIndex());
@@ -153,8 +153,8 @@ public final class HostWideReplicaStorage {
     /** Verifies a replica's log and snapshot, which may take minutes, and returns a description of any damage. */
     public Optional<String> findDamage(long key) {
         CheckpointDirectories checkpoints = new CheckpointDirectories(disk, storage.snapshotsForReading(key));
-        // Close this object before using it. A closed CheckpointDirectories can still be read but never deletes files,
-        // and this check must not change anything on disk.
+        // Close the CheckpointDirectories before using it, to make it read-only. A closed instance can still be read
+        // but never deletes files, and this verification must not change the disk.
         checkpoints.close();
         try {
             SnapshotMetadata snapshot = storage.verify(key);

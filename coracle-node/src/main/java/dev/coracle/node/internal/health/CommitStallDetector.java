@@ -46,8 +46,8 @@ public final class CommitStallDetector {
     private final Set<Long> activeVoters = new TreeSet<>();
 
     /**
-     * The voters to which a snapshot transfer failed since commits stopped advancing. Further transfers to them do not
-     * count as progress.
+     * The voters for which a snapshot transfer has failed during the current commit stall. Sending them another
+     * snapshot does not count as catching up.
      */
     private final Set<Long> failedReceivers = new TreeSet<>();
 
@@ -116,15 +116,15 @@ public final class CommitStallDetector {
             waitedTicks = electionTicks;
         }
         if (!missesVoter) {
-            // All voters are reachable, so do not report a stall. Set waitedTicks back to two election timeouts, the
-            // point at which tick() clears activeVoters. Every voter must then respond again, which detects a voter
-            // that becomes unreachable later.
+            // All voters have responded, so do not report a stall. Set waitedTicks back to two election timeouts, which
+            // makes tick() clear activeVoters. Every voter must then respond again, so a voter that becomes unreachable
+            // later is still detected.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
         stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
     }
 
-    /** Tells whether commits have stalled while no voter is catching up and at least one voter is unreachable. */
+    /** Returns true if commits have stalled, at least one voter is unreachable, and no voter is catching up. */
     public boolean isStuck() {
         return stuck;
     }

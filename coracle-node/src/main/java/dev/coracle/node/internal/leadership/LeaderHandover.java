@@ -32,7 +32,8 @@ public final class LeaderHandover {
     private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
 
     /**
-     * How many election timeouts an unhealthy leader waits before it tries again, after no voter agreed to take over.
+     * The backoff, in election timeouts, between an unhealthy leader's attempts to transfer leadership after all voters
+     * have declined.
      */
     private static final int PAUSE_TIMEOUTS = 2;
 
@@ -135,13 +136,13 @@ public final class LeaderHandover {
         }
         long leaderNow = core.status().softState().leader();
         if (leaderNow != nodeState.leader()) {
-            return; // NodeState is outdated. The event loop updates it and then calls this method again.
+            return; // nodeState lags behind the Raft core. This method runs again after it is updated.
         }
         if (leaderNow == pending.target) {
             pending.done(leaderNow);
         } else if (leaderNow == id && core.status().transferee() != pending.target) {
-            // The requested transfer has failed, and the caller may now try a membership change instead. The Raft core
-            // refuses membership changes during a leadership transfer, so postpone the next automatic transfer.
+            // The requested transfer has failed, and its caller may now try a membership change instead. Postpone the
+            // next automatic transfer, because the Raft core would refuse that change while a transfer is in progress.
             nextOfferTick = Math.max(nextOfferTick, ticks.now() + pauseTicks / PAUSE_TIMEOUTS);
             resumeLeavingJoint();
             pending.fail(new Failure(
@@ -222,10 +223,11 @@ public final class LeaderHandover {
     }
 
     /**
-     * Offers leadership to one voter after another while this leader has a fault. Each voter has one election timeout
-     * to take over. If all decline, this node stays leader, since an election would not find a better one.
+     * Tries to transfer leadership to one voter after another while this leader is unhealthy. Each voter has one
+     * election timeout to take over. If none does, this node stays leader, because an election would not find a better
+     * leader.
      *
-     * @param fault why this node should not lead, or null
+     * @param fault why this node should not lead, or null if it is healthy
      * @param serves whether this node still commits and applies entries despite the fault
      */
     public void offerLeadership(@Nullable String fault, boolean serves) {

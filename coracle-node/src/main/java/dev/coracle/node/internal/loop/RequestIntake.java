@@ -117,9 +117,9 @@ final class RequestIntake {
             askStatus.done(statusReporter.status(nowNanos));
             openRequests.forget(request);
         } else if (request instanceof Request.Campaign campaign) {
-            // Do not campaign while a leader may hold a lease, because the lease relies on this node not voting. A node
-            // that is the only voter is exempt, unless it knows of a leader. Such a leader was elected under an earlier
-            // configuration, and may still hold a lease.
+            // Do not campaign while a leader may hold a lease, because the lease relies on this node not voting. The
+            // only voter of a cluster may campaign anyway, provided that it knows no leader. If it does know one, that
+            // leader is from an earlier configuration and may still hold a lease.
             boolean bound = promise.isBinding() && (nodeState.knowsLeader() || !isOnlyVoter());
             if (!bound) {
                 core.campaign();

@@ -68,8 +68,8 @@ public final class SnapshotPermits {
         private long checkedNanos;
 
         /**
-         * The number of snapshot bytes that had been written at the last check, if the state machine was blocked at
-         * that time. Otherwise -1.
+         * The number of snapshot bytes written when the last check found the state machine blocked, or -1 if that check
+         * did not find it blocked.
          */
         private long blockedAtBytes;
 
@@ -106,9 +106,9 @@ public final class SnapshotPermits {
             restNanos = Long.MAX_VALUE;
             SnapshotWork next = writer.peek();
             if (!(next instanceof SnapshotWork.Write)) {
-                // The next task is not a snapshot write, so it needs no permit. If there is no task at all, do not call
-                // the writer. A snapshot write could be queued at that very moment, and the writer would start it
-                // without a permit.
+                // Only a snapshot write needs a permit, so run any other task directly. If there is no task, do not
+                // call the writer at all. Another thread could queue a snapshot write just then, and the writer would
+                // start it without a permit.
                 return next == null ? 0 : writer.doWork(nowNanos);
             }
             if (!maybeAcquire(this, nowNanos)) {

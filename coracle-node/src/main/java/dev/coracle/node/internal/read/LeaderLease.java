@@ -47,12 +47,11 @@ public final class LeaderLease {
     private boolean demanded;
 
     /**
-     * The last time at which this leader sent a lease waiver. A waiver is a heartbeat flag that allows the follower to
-     * vote before its election timeout has passed. Valid only if {@link #waived} is true.
+     * The last time at which this leader sent a lease waiver, valid only if {@link #waived} is true. A waiver is a
+     * heartbeat flag that allows the follower to vote before its election timeout has passed.
      *
-     * <p>The field is used only in an assertion: no waiver may be sent from the start of the heartbeat round that
-     * establishes a lease until that lease ends. The lease relies on the responding followers not voting, and a waiver
-     * would allow them to vote.
+     * <p>This field is used only to assert that a lease never relies on heartbeats that carried a waiver. Such a lease
+     * would be unsafe, because the followers could elect another leader before it ends.
      */
     private long waivedNanos;
 
@@ -112,8 +111,8 @@ public final class LeaderLease {
     }
 
     /**
-     * Starts or extends the lease, because a quorum has answered a heartbeat round that this leader started at or after
-     * {@code beganNanos}.
+     * Starts or extends the lease. Called when a quorum has responded to a round of heartbeats that was sent no earlier
+     * than {@code beganNanos}.
      */
     void confirmed(long newTerm, long beganNanos) {
         if (clock == null || newTerm == endedTerm) {

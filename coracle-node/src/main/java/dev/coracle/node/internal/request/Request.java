@@ -293,7 +293,10 @@ public abstract class Request<T extends @Nullable Object> {
 
     /** A request to take a snapshot. */
     public static final class TakeSnapshot extends Request<SnapshotMetadata> {
-        /** The index that the snapshot must cover: the commit index when the event loop took the request. */
+        /**
+         * The log index that the snapshot must cover. This is the commit index at the time when the event loop dequeued
+         * this request.
+         */
         public long minIndex;
 
         public TakeSnapshot(long deadlineNanos, Reply<? super SnapshotMetadata> reply) {

@@ -45,15 +45,16 @@ public final class Compaction {
     private boolean retainsForFollowers;
 
     /**
-     * The limit on the size of retained log entries that applied at the last compaction. The limit shrinks as the disk
-     * fills up. When it has fallen to half this value, the log is compacted again without waiting for a new snapshot.
+     * The maximum size of the retained log entries, as computed at the last compaction. This limit shrinks as the disk
+     * fills up. Once the current limit is only half of this field's value, the log is compacted again without waiting
+     * for a new snapshot.
      */
     private long allowedBytes;
 
     private long checkedAtTick;
     private long checkedLastIndex;
 
-    // The tick at which the log was last seen to grow, and the log's last index at that tick.
+    // The last tick at which the log had grown, and the log's last index at that tick.
     private long grewAtTick;
     private long seenLastIndex;
 
@@ -156,10 +157,10 @@ public final class Compaction {
         long end = log.snapshotMetadata().index() + 1;
         long first = firstForCatchUp();
         Status status = core.status();
-        // After sending a snapshot to a follower, the leader keeps the later entries until the follower has caught up
-        // to the index "first". Check whether it has caught up only right after a new snapshot, because only then is
-        // "first" close to the end of the log. At other times, a follower could pass "first" while still being far
-        // behind. The next compaction would then discard entries that it needs.
+        // After sending a snapshot to a follower, the leader keeps the later entries until the follower has caught up.
+        // Treat "first" as the catch-up target only right after a new snapshot, when it is close to the end of the log.
+        // At other times, a follower could reach "first" while it is still far behind, and the next compaction would
+        // discard entries that it needs.
         receivers.update(status, hasNewSnapshot ? first : Long.MAX_VALUE);
         long needed = firstNeeded.getAsLong();
         long kept = needed < first && store.spareBytes() > 0 ? Math.max(needed, log.firstIndex()) : first;

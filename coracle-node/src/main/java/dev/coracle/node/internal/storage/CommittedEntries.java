@@ -59,9 +59,9 @@ public final class CommittedEntries {
     }
 
     /**
-     * Returns the value that the commit index on disk must reach before the batch may be applied, or 0 if the batch
-     * need not wait. This is the index of the batch's last configuration change, or of its last entry if all entries
-     * must wait.
+     * Returns the commit index that must be durable before the given entries may be applied, or 0 if they need not
+     * wait. This is the index of the last configuration change among them. If {@code allWait} is set, it is the index
+     * of the last entry.
      */
     private long neededCommit(Message.StorageApply committed) {
         List<Entry> entries = committed.entries();

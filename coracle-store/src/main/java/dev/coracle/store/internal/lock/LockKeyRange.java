@@ -137,8 +137,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
     }
 
     /**
-     * Returns a transaction that reads the keys from which {@link #holder} decides whether a token holds the lock. The
-     * result is small however long the queue is.
+     * Returns a transaction that reads what {@link #holder} needs to decide whether a fencing token holds the lock. The
+     * transaction reads at most three keys, however many clients are waiting.
      */
     Op.Txn readHolder(long token) {
         Op.Get own = new Op.Get(
@@ -154,8 +154,8 @@ record LockKeyRange(Kind kind, String name, Span span) {
     }
 
     /**
-     * Returns the key with the given fencing token if it holds the lock, which is the case if no conflicting key is
-     * older. Semaphore permits never conflict with each other, and readers conflict only with writers.
+     * Returns the key with the given fencing token if that key holds the lock. A key holds the lock if no older key
+     * conflicts with it. Semaphore permits never conflict with each other, and readers conflict only with writers.
      */
     Optional<KeyValue> holder(Result.Txn read, long token) {
         return first(read, 0)

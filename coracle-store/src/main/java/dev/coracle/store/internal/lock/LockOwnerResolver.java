@@ -18,8 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up the processes that own the keys of locks, to describe holders and waiters. An instance serves one call, and
- * reads each process's keys only once. Thread-safe.
+ * Looks up which process each holder or waiter of a lock belongs to. An instance is used for a single API call, and
+ * caches what it reads about each process. Thread-safe.
  */
 final class LockOwnerResolver {
     private static final int MAX_TEXT_CHARS = 200;
@@ -80,9 +80,9 @@ final class LockOwnerResolver {
     }
 
     /**
-     * Returns a description of the process that holds a ShedLock lock. The host name is taken from the start of the
-     * key's value. The time of acquisition is taken to be the time when the key's lease was granted, because ShedLock's
-     * leases are never renewed. That time is reported only if the key has not been rewritten since.
+     * Returns a description of the process that holds a ShedLock lock. The host name is the first word of the key's
+     * value. ShedLock never renews its leases, so the time when the lease was granted is reported as the time of
+     * acquisition. That time is omitted if the key has been rewritten since.
      */
     private CompletableFuture<Contender> task(KeyValue entry) {
         CompletableFuture<Optional<Instant>> since = entry.version() > 1

@@ -31,8 +31,8 @@ final class LockRequestThrottle {
     CompletableFuture<StoreResponse> send(Supplier<CompletableFuture<StoreResponse>> request) {
         Call call = new Call(request);
         scheduler.whenDone(call.reply, () -> leave(call));
-        // Start the request through the scheduler, which catches any error and fails the reply. Failing the reply in
-        // turn removes the request from the set of running requests.
+        // Start the request through the scheduler, which catches any error and fails call.reply. That failure runs the
+        // callback registered above, which removes the request from the running set.
         scheduler.whenDone(
                 CompletableFuture.completedFuture(true),
                 (now, failure) -> {

@@ -18,8 +18,8 @@ final class QueueBasedLock implements FencedLock {
     private final ReentrantHoldCounts threads;
 
     /**
-     * For a read lock, the key range of the matching write lock, and vice versa. Null for a plain lock. A thread that
-     * has locked both the write lock and the read lock has only a writer's key in the store.
+     * For a read lock, the key range of the matching write lock, and vice versa. Null for a plain lock. If a thread has
+     * acquired both locks, the store contains only its key for the write lock.
      */
     private final @Nullable Span otherHalf;
 

@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a process that runs a host to the store's group. Commands and sessions use the host's client, so they keep
- * working if the local replica stops or moves. Queries use the local replica while it is running and keeping up.
+ * A connection from a multi-group host to the Raft group that runs the store. Commands and sessions go through the
+ * host's client, so they keep working if the local replica stops or moves. Queries use the local replica while it is
+ * running and not lagging.
  */
 public final class HostToStoreGroupConnection implements StoreConnection {
     private static final StoreCapacity UNKNOWN = new StoreCapacity(false, 0, 0);

@@ -9,8 +9,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the queries that are waiting for a change in some key ranges. An event takes logarithmic time, plus
- * logarithmic time for each wait that it ends. Callers must limit the number and duration of waits. Thread-safe.
+ * Tracks the queries that are waiting for a change in some key ranges. Processing a key change takes logarithmic time,
+ * plus logarithmic time for each query that it wakes. Callers must limit how many queries wait, and for how long.
+ * Thread-safe.
  */
 final class KeyChangeWaiters {
     /**
@@ -26,7 +27,7 @@ final class KeyChangeWaiters {
         void onEnd(StoreState state, long quietRevision);
     }
 
-    /** A registered wait, compared by identity. */
+    /** One listener's wait for a change in some key ranges. */
     static final class Wait {
         private final List<Span> spans;
         private final Listener listener;

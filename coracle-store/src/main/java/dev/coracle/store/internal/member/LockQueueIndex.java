@@ -19,10 +19,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds keys in a lock's queue by create revision, in logarithmic time. Thread-safe.
+ * Finds keys in a lock's queue by the revision at which they were created, in logarithmic time. Thread-safe.
  *
- * <p>The index is a cache. A long queue is sorted on its first lookup, and each later lookup updates the order from the
- * events in between. The applier thread therefore does no work for the index, and queues without waiters cost nothing.
+ * <p>The index is a cache that only lookups maintain, so it costs the applier thread nothing. The first lookup in a
+ * long queue sorts the queue. Each later lookup updates that order from the key changes since the previous lookup.
  */
 public final class LockQueueIndex {
     /** The maximum length of a queue that is searched without an index. */
@@ -43,7 +43,7 @@ public final class LockQueueIndex {
         }
     }
 
-    /** The sorted keys of one queue at one revision. */
+    /** The keys of one lock's queue at one store revision, oldest first. */
     private static final class Order {
         final NavigableSet<Place> places = new TreeSet<>(Place.ORDER);
         long revision;
@@ -58,7 +58,7 @@ public final class LockQueueIndex {
      */
     private final Map<Span, Order> orders = new LinkedHashMap<>();
 
-    /** An upper bound on the number of keys in {@link #orders}. */
+    /** An upper bound on the total number of store keys in all indexes in {@link #orders}. */
     private int indexedKeys;
 
     private long sweptNanos;
@@ -70,8 +70,8 @@ public final class LockQueueIndex {
     }
 
     /**
-     * Returns the oldest key of a queue at the given revision, or null if the queue is empty. Ties go to the lowest
-     * key.
+     * Returns the oldest key of a lock's queue at the given revision, or null if the queue is empty. Among keys created
+     * at the same revision, returns the lowest.
      */
     public @Nullable KeyValue first(RevisionHistory history, long revision, Span queue) {
         return find(history, revision, queue, true, Long.MAX_VALUE);
@@ -115,9 +115,9 @@ public final class LockQueueIndex {
     private Order orderAt(RevisionHistory history, long revision, Span queue, Collection<KeyValue> entries) {
         Order order = orders.remove(queue);
         indexedKeys -= order == null ? 0 : order.places.size();
-        // Update the cached index to the requested revision, or rebuild it if that is not possible. Another thread may
-        // have advanced the index to a revision that the caller's history does not contain yet. In that case, take the
-        // events for the update from the store's latest history.
+        // Update the cached index to the requested revision, or rebuild the index if that fails. The update needs the
+        // events between the two revisions. If another thread has advanced the index beyond the caller's history, take
+        // those events from the store's latest history.
         if (order == null
                 || !move(order, order.revision > history.newest() ? newest.get() : history, revision, queue)) {
             order = new Order();
@@ -138,8 +138,8 @@ public final class LockQueueIndex {
     }
 
     /**
-     * Updates a queue's index to the target revision. Returns false if the necessary events have been compacted, or if
-     * sorting the queue again is cheaper. The caller must then discard the index.
+     * Updates a lock queue's index to the target revision by replaying events. Returns false if those events have been
+     * compacted, or if rebuilding the index is cheaper. In both cases, the caller must discard the index.
      */
     private boolean move(Order order, RevisionHistory history, long target, Span queue) {
         long low = Math.min(order.revision, target);

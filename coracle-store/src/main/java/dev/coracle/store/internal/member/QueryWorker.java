@@ -35,13 +35,13 @@ final class QueryWorker {
     private final AtomicInteger queued = new AtomicInteger();
 
     /**
-     * The pending queries, by deadline. Guarded by {@code this}, like the fields below; no other code is called with
-     * that lock held.
+     * The pending queries, ordered by deadline. This field and those below are guarded by {@code this}. No code outside
+     * this class is called while that lock is held.
      */
     private final NavigableSet<PendingQuery> byDeadline =
             orderedBy(Comparator.comparingLong(answer -> answer.deadlineNanos));
 
-    /** The pending queries that are waiting for a change, by the end of their wait. */
+    /** The queries that are waiting for a key change, ordered by the time when they stop waiting. */
     private final NavigableSet<PendingQuery> byWaitEnd =
             orderedBy(Comparator.comparingLong(answer -> answer.waitEndNanos));
 
@@ -102,8 +102,7 @@ final class QueryWorker {
 
     /**
      * Returns the response for a query that threw an {@link Error}. The error may be temporary, so the response is an
-     * {@code OVERLOADED} refusal, which clients retry. If the query failed with an exception instead, clients would not
-     * retry it.
+     * {@code OVERLOADED} refusal, which clients retry.
      */
     static StoreResponse failedWith(Error error) {
         return new StoreResponse.Refused(
@@ -185,8 +184,8 @@ final class QueryWorker {
 
         private void fail(Throwable failure) {
             future.completeExceptionally(failure);
-            // The future's callback normally calls release(), but an Error may have prevented that. Calling it twice is
-            // harmless.
+            // Completing the future normally calls release() through a callback, but an Error may have prevented that.
+            // Calling release() twice is harmless.
             release();
         }
 
@@ -210,7 +209,8 @@ final class QueryWorker {
                 worker.execute(() -> run(step));
             } catch (Error error) {
                 // Ignore the error, and let the query time out. The caller may be the applier thread. Rethrowing would
-                // stop that thread, and failing the query would make it encode the response.
+                // stop that thread, and failing the query here would make that thread do the work of encoding the
+                // response.
                 queued.decrementAndGet();
             }
         }

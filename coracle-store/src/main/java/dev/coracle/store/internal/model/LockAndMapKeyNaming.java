@@ -7,8 +7,8 @@ import java.util.Objects;
 
 /** Validates and escapes the names of locks, maps and other structures, and defines the prefixes of their keys. */
 public final class LockAndMapKeyNaming {
-    // The prefixes and path segments of the keys that the structures use. They must never change, because processes of
-    // different versions share these keys.
+    // The prefixes and path segments of the store keys for locks and related data. They must never change, because
+    // processes of different versions share these keys.
     public static final String READ_WRITE_LOCKS = "rwlock:";
     public static final String READ = "read/";
     public static final String WRITE = "write/";
@@ -36,7 +36,7 @@ public final class LockAndMapKeyNaming {
         return ByteString.copyFromUtf8(text);
     }
 
-    /** Checks that a structure's name has a valid length, and returns the name. */
+    /** Checks that the name of a lock, map or similar object has a valid length, and returns the name. */
     public static String check(String name) {
         if (Objects.requireNonNull(name, "name").isEmpty() || name.length() > MAX_NAME_CHARS) {
             throw new IllegalArgumentException(
@@ -50,14 +50,14 @@ public final class LockAndMapKeyNaming {
         return escapePrefix(check(name));
     }
 
-    /** Escapes a name or the beginning of one, without checking its length. */
+    /** Percent-encodes the separator characters in a name or name prefix, without checking its length. */
     public static String escapePrefix(String prefix) {
         return prefix.replace("%", "%25").replace("/", "%2F").replace(":", "%3A");
     }
 
     /**
-     * Reverses {@link #escape}. A string that escaping cannot produce is a name from an etcd client, and is returned
-     * unchanged.
+     * Reverses {@link #escape}. If {@code escape} cannot have produced the string, then an etcd client wrote it, and it
+     * is returned unchanged.
      */
     public static String unescape(String escaped) {
         String name = escaped.replace("%3A", ":").replace("%2F", "/").replace("%25", "%");
@@ -65,8 +65,8 @@ public final class LockAndMapKeyNaming {
     }
 
     /**
-     * Returns whether a key looks like part of a lock's queue. In both Coracle's and etcd's locks, the last segment
-     * begins with the lease ID in hex.
+     * Returns whether a key looks like that of a lock's holder or waiter. Both Coracle and etcd begin the last path
+     * segment of such a key with the lease ID in hex.
      */
     public static boolean isQueueKey(ByteString key, long lease) {
         String hex = "/" + Long.toString(lease, 16);

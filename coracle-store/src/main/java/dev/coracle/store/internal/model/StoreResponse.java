@@ -39,8 +39,8 @@ public sealed interface StoreResponse {
     }
 
     /**
-     * A page of events, which may be empty, and the cursor for the next page. A page can end in the middle of a
-     * revision's events. The cursor's {@code skip} is then not 0, and the next page has more events of that revision.
+     * A page of events, which may be empty, and the cursor for the next page. One revision's events may be split across
+     * pages. In that case the cursor's {@code skip} is not 0, and the next page continues with the same revision.
      */
     record Changes(List<Event> events, Request.Cursor next) implements StoreResponse {}
 }

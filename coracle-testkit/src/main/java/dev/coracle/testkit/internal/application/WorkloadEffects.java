@@ -15,7 +15,8 @@ import java.time.Instant;
  */
 public record WorkloadEffects<C>(Effects<Numbered<C>> outer) implements Effects<C> {
     /**
-     * The single topic to which all of a workload's events are redirected, so that the members store and compare them.
+     * The topic to which all of a workload's events are emitted, whichever topic the workload named. The members then
+     * store and compare the events.
      */
     public static final Topic<byte[]> TOPIC = Topic.of("workload", Codec.bytes());
 
@@ -46,7 +47,7 @@ public record WorkloadEffects<C>(Effects<Numbered<C>> outer) implements Effects<
         outer.cancel(name);
     }
 
-    /** Emits the message as an event, because a workload has no other groups to send it to. */
+    /** Emits the command as an event instead of sending it, because a workload has only one group. */
     @Override
     public <T> void send(Recipient<T> recipient, T command) {
         outer.emit(TOPIC, recipient.commands().encode(command));

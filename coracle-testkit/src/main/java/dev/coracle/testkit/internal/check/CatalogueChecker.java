@@ -13,7 +13,7 @@ import java.util.Map;
 public final class CatalogueChecker {
     private final ViolationSink violations;
 
-    /** Maps each ID or name seen so far to the group or member that it identifies. */
+    /** Maps each identifier seen so far, such as a group name or cluster ID, to what it was first used for. */
     private final Map<String, String> meanings = new HashMap<>();
 
     public CatalogueChecker(ViolationSink violations) {

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftChecker {
     /**
-     * How many of the cluster's most recent voter sets this checker remembers, to check that a majority stores each
-     * committed entry. One set is not enough: during a membership change, the checker cannot tell in which of up to
-     * three consecutive voter sets the leader counted its majority.
+     * The number of recent voter sets that this checker remembers. It uses them to check that a majority stores each
+     * committed entry. During a membership change, the leader may have used any of three consecutive voter sets, and
+     * the checker cannot tell which.
      */
     private static final int CONFIGURATIONS = 3;
 
@@ -72,8 +72,8 @@ public final class RaftChecker {
     }
 
     /**
-     * Records the initial voters of the cluster. If there are n initial voters, every initial voter starts with the
-     * same n log entries. The checker treats those entries as committed, although no leader replicated them.
+     * Records the initial voters of the cluster. Bootstrapping gives each of them the same initial log, with one entry
+     * per voter. The checker treats those entries as committed, although no leader replicated them.
      */
     public void onFirstVoters(Set<Long> voters) {
         if (configurations.isEmpty()) {
@@ -183,9 +183,9 @@ public final class RaftChecker {
                             + ", and its disk held " + before.currentTerm() + " and " + before.vote());
         }
         if (now.contradicts(before) && !isCommitted(before, now.baseIndex())) {
-            // The member's log differs from the log before the restart, but this is no violation. A snapshot from the
-            // leader replaced entries that were uncommitted. The checker reads only synced data, so it missed that
-            // snapshot, which was unsynced but happened to survive the restart.
+            // The log has changed across the restart, but that is no violation. Before the restart, a snapshot from the
+            // leader replaced uncommitted entries. The snapshot was not synced, so this checker did not see it then,
+            // but it happened to survive the restart.
             return;
         }
         for (long index = Math.max(before.baseIndex(), now.baseIndex()) + 1; index <= before.lastIndex(); index++) {
@@ -193,9 +193,9 @@ public final class RaftChecker {
                 continue;
             }
             if (!isCommitted(before, index) && now.term(index) > before.term(index)) {
-                // This difference is not a violation: a later leader overwrote uncommitted entries before the restart.
-                // The checker did not see the new entries then, because it reads only synced data. They were not synced
-                // yet, but happened to survive the restart.
+                // The entry has changed across the restart, but that is no violation. Before the restart, a later
+                // leader overwrote uncommitted entries. The new entries were not synced, so this checker did not see
+                // them then, but they happened to survive the restart.
                 return;
             }
             violations.report(
@@ -287,9 +287,9 @@ public final class RaftChecker {
     }
 
     /**
-     * Tells whether the log on {@code disk} ends with an entry from a term later than {@code term}. If so, a newer
-     * leader may have overwritten entries that the member is only now acknowledging to the old leader. Such a late
-     * acknowledgement is harmless, because a majority already rejects the old leader.
+     * Returns whether the log on {@code disk} ends with an entry from a term later than {@code term}. If so, a newer
+     * leader may have overwritten the entries of {@code term}. A late acknowledgment of those entries is harmless,
+     * because a majority already rejects the leader of {@code term}.
      */
     private static boolean isReplaced(DurableLog disk, long term) {
         return disk.term(disk.lastIndex()) > term;
@@ -381,7 +381,8 @@ public final class RaftChecker {
      */
     public void onCommit(long id, long term, long index, ConfState configuration) {
         // During a membership change, the checker cannot tell which voter set the leader used for this commit. So
-        // remember the recent voter sets, and require only as many copies of the entry as the smallest majority.
+        // remember the recent voter sets, and require the entry only on as many disks as the smallest of those sets
+        // needs for a majority.
         onVoters(new TreeSet<>(configuration.votersOutgoing()));
         onVoters(new TreeSet<>(configuration.voters()));
         if (index <= committedUpTo || configurations.isEmpty() || !copied.isEmpty()) {

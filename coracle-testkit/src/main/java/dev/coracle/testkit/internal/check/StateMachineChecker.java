@@ -202,9 +202,9 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
     }
 
     /**
-     * Names the likely reason why two members have different states. If both members began from the same snapshot, or
-     * both from the empty state, the state machine's {@code apply} must be nondeterministic. Otherwise the newest
-     * snapshot that either member restored is probably incomplete.
+     * Returns the likely reason why two members have different states. If both began from the same snapshot, or both
+     * from the empty state, the state machine's {@code apply} must be nondeterministic. If they began from different
+     * points, the newer snapshot probably omitted part of the state.
      */
     private String blame(Source one, Source other) {
         if (one.restoredAfter == other.restoredAfter) {
@@ -421,8 +421,8 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
                                     + ". snapshot() must copy whatever later commands modify");
                 }
                 onSnapshot(pinnedCount, written, pinnedSource);
-                // Write the number of applied commands after the state, not before it. When a backup of the key-value
-                // store is restored, the restore code may parse the first bytes of the snapshot as the store's state.
+                // Write the state first, and the number of applied commands after it. The code that restores a backup
+                // of the key-value store may expect a snapshot to begin with the store's state.
                 out.write(state);
                 new DataOutputStream(out).writeLong(pinnedCount);
             }

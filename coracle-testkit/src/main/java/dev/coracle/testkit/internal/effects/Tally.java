@@ -58,9 +58,9 @@ public class Tally implements StateMachine<Order, Long> {
     }
 
     /**
-     * The settings that all state machines of a run share.
+     * The settings that all state machines of a simulation run share.
      *
-     * @param keepsKeys true if no idempotency key expires during the run
+     * @param keepsKeys true if idempotency keys are kept for the whole run, so that none expires
      */
     public record Rules(Layout layout, boolean keepsKeys, ViolationSink violations) {}
 
@@ -82,8 +82,8 @@ public class Tally implements StateMachine<Order, Long> {
     /**
      * Creates the state machine for a group.
      *
-     * @param marksDisk whether the state machine should implement {@code DiskStateMachine}, so that the host treats the
-     *     group as an on-disk one. Ignored for groups that produce no effects
+     * @param marksDisk whether the state machine should implement {@code DiskStateMachine}, which makes the host treat
+     *     its state as stored on disk. Ignored for groups that produce no events, messages or timers
      */
     public static Tally of(Rules rules, int group, boolean marksDisk) {
         return group >= rules.layout.active()
@@ -220,8 +220,8 @@ public class Tally implements StateMachine<Order, Long> {
                         rules.layout.recipient(other),
                         new Order(Order.Kind.UNWANTED, other, next("unwanted " + other), 0, random.nextInt()));
             default -> {
-                // Make the number returned by backlog() part of the replicated state. If it differs between members,
-                // their states then differ too, which the state machine checker detects.
+                // Add the result of backlog() to the replicated state. If members get different results, their states
+                // then differ, and the state machine checker reports that.
                 counts.merge("backlogs", effects.backlog(rules.layout.recipient(other)), Long::sum);
                 effects.send(
                         rules.layout.recipient(other),

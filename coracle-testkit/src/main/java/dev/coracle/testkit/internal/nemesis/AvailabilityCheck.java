@@ -25,9 +25,9 @@ public final class AvailabilityCheck {
     public static final int ELECTION_TIMEOUTS = 20;
 
     /**
-     * The additional time, in election timeouts, that a check allows if a host's address has changed and other hosts
-     * still use the old one. If the root group can elect a leader without that host, the other hosts first probe the
-     * old address. They search for the new address only after the probe has timed out, which takes two seconds.
+     * The extra election timeouts that a check allows after a host's address has changed. The other hosts may first
+     * probe the old address, and search for the new one only after that probe has timed out, which takes two seconds.
+     * They do so if the root group can elect a leader without the moved host.
      */
     private static final int ELECTION_TIMEOUTS_OF_PROBE =
             (int) (Duration.ofSeconds(2).toNanos() / Timing.ELECTION_NANOS);
@@ -90,8 +90,8 @@ public final class AvailabilityCheck {
      * @param victims the hosts that should stay broken if possible
      */
     void checkChange(List<Integer> victims, SplittableRandom random, Runnable change) {
-        // Once the repaired majority has committed a write, wait three election timeouts before running the membership
-        // change. This lets any membership changes that were accepted earlier take effect first.
+        // Once the repaired majority has committed a write, wait three election timeouts before running {@code change}.
+        // Membership changes that were accepted earlier can then take effect first.
         LongConsumer settle = index -> processes.after(ELECTION_TIMEOUT.multipliedBy(3), () -> judge(change, index));
         new Trial(victims, random, settle, timer::release).step();
     }
@@ -132,12 +132,12 @@ public final class AvailabilityCheck {
         private final Runnable gaveUp;
         private int steps;
 
-        /** The number of election timeouts since this trial last repaired a host or started a member. */
+        /** The number of election timeouts since this availability check last repaired a host or started a member. */
         private int waited;
 
         /**
-         * Whether this check must allow extra time for a probe of an outdated address. True if, since a host was last
-         * repaired or started, any healthy host has had an outdated address for another healthy host.
+         * Whether this check allows extra time for hosts to probe an outdated address. Set when a healthy host has an
+         * outdated address for another healthy host. Reset whenever a host is repaired or started.
          */
         private boolean mayProbe;
 

@@ -29,7 +29,7 @@ public final class GroupFaults {
     private final RaftGroup<?, ?> group;
     private final Processes processes;
 
-    /** The group to which {@link #clients} send their requests. */
+    /** The group that receives the requests of {@link #clients}. It may differ from the faults' target. */
     private final RaftGroup<?, ?> served;
 
     private final ExtraClients clients;
@@ -124,8 +124,8 @@ public final class GroupFaults {
             }
             case CLOSE_REPLICA -> closeReplica(host);
             case SILENT_ROOT -> {
-                // This fault drops the root group's messages, and hosts learn about new replicas only from the root
-                // group. So inject it only while the cluster is healthy, when no replica is being added.
+                // This fault drops the root group's messages, which are the only way for hosts to learn about new
+                // replicas. Inject it only while the cluster is healthy, because no replica is being added then.
                 boolean begins = operator.isHealthy();
                 if (begins) {
                     availability.check(host, random);

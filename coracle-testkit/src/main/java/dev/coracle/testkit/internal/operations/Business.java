@@ -44,8 +44,8 @@ public interface Business {
     void configure(RaftHostBuilder host, Release release);
 
     /**
-     * Called when a replica starts, before it uses its state machine. If {@code isDamaged} is true, the implementation
-     * must make the state machine fail when it loads its state.
+     * Called when a replica starts, before the replica uses its state machine. If {@code isDamaged} is true, the
+     * implementation must make {@code machine} fail when it loads its state.
      */
     void onReplica(World.Replica replica, StateMachine<?, ?> machine, boolean isDamaged);
 
@@ -69,14 +69,15 @@ public interface Business {
     Reports reports();
 
     /**
-     * Acts as an operator to unblock a group's pending work, if the group's state machine keeps its own queues of such
-     * work. The returned future completes with a description of each piece of work that is still pending.
+     * Takes the steps that an operator would take to unblock a group's pending work. This is needed only if the group's
+     * state machine has its own work queues. The returned future completes with a description of each item that is
+     * still pending.
      */
     default CompletableFuture<List<String>> settle(HostClient hosts, String group, EffectsStatus status) {
         return CompletableFuture.completedFuture(List.of());
     }
 
-    /** Reads a group's state for the audit. */
+    /** Reads a group's state, for {@code audit} to check later. */
     CompletableFuture<?> read(HostClient hosts, String group);
 
     /**

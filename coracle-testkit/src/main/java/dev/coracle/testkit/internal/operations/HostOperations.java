@@ -45,9 +45,9 @@ record HostOperations(Site site, Fleet fleet, Groups groups, Waiting waiting) {
     }
 
     /**
-     * Wipes a host's data, and replaces the host with a new one. This operation reserves all groups, so that no group
-     * is restored or recovered concurrently. A restored or recovered group starts with a single replica, which the wipe
-     * could destroy.
+     * Wipes a host's data, and replaces the host with a new one. No group may be restored or recovered at the same
+     * time, so this operation locks all groups. A restored or recovered group starts with a single replica, which the
+     * wipe could destroy.
      */
     boolean replaceLost(int machine, boolean removesFirst) {
         return groups.withEverything(() -> {

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class BadReleaseTrial {
     /**
-     * How long the trial checks that the host stays unready. A starting host eventually stops waiting for a replica
-     * whose group is broken on all hosts. This duration is longer than that timeout, to check that the timeout is not
-     * applied to a group that works elsewhere.
+     * How long the trial checks that the host stays unready. If a group is broken on all hosts, a starting host stops
+     * waiting for it after a timeout. This duration exceeds that timeout, to check that the host keeps waiting if the
+     * group works on other hosts.
      */
     private static final Duration LENGTH = Timing.REQUEST_TIMEOUT.multipliedBy(8);
 
@@ -47,8 +47,9 @@ final class BadReleaseTrial {
         }
         List<String> groups =
                 cluster.hostedGroups().stream().map(HostedGroup::name).toList();
-        // If the state machine's creation is to fail, choose a shard other than shard 0. During startup, a host creates
-        // one state machine for each declared group or shard set. If that one failed, the host would not start at all.
+        // To make the creation of a state machine fail, choose a shard other than shard 0. A starting host first
+        // creates one state machine for each declared group or shard set. A failure there would stop the whole host,
+        // not just one replica.
         List<String> laterShards =
                 groups.stream().filter(name -> name.matches(".*/[1-9].*")).toList();
         boolean fails = !laterShards.isEmpty() && random.nextInt(3) > 0;

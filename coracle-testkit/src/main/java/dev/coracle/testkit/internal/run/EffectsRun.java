@@ -330,8 +330,8 @@ public final class EffectsRun implements SeedRun {
     }
 
     /**
-     * Runs the load while messages are relayed between groups. A backup can be inconsistent only if messages are in
-     * flight while it is taken.
+     * Runs the client load while messages are forwarded from group to group. This tests backups, which can be
+     * inconsistent only if messages are in flight.
      */
     private void runLoadWithRelays() {
         flood(1, RELAY_HOPS);

@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
 
 /**
  * A simulation run, for one seed, in which an operator performs the documented administrative operations while an
- * application is running. In this kind of run, the operations that a {@code Plan} selects are those administrative
- * operations, not client requests.
+ * application is running. The operation numbers in a {@code Plan} refer to these administrative operations here, not to
+ * client requests.
  */
 public final class OperationsRun implements SeedRun {
     private static final int ROUNDS = 2;

@@ -80,9 +80,8 @@ final class PlacementTrial {
     private final Map<String, Integer> replicaCounts = new TreeMap<>();
 
     /**
-     * The name of the one group whose replication factor this trial may change. The change happens at most once. It
-     * takes effect on each host when that host restarts, and {@code upgraded} lists the hosts that have restarted
-     * since.
+     * The name of the only group whose replication factor this trial may change. The change happens at most once. Each
+     * host picks up the new factor when it restarts, and {@code upgraded} lists the hosts that have done so.
      */
     private String changing = "";
 
@@ -131,8 +130,8 @@ final class PlacementTrial {
     }
 
     /**
-     * Chooses the replication factor of a declared group or shard set. In half of the runs, the first unsharded group
-     * starts with a replica on every host.
+     * Chooses the replication factor of a declared group or shard set. The first group that is not a shard is special:
+     * in half of the runs, it starts with a replica on every host.
      */
     void declare(String name, List<? extends HostedGroup<?, ?>> groups) {
         boolean changes = changing.isEmpty() && groups.get(0).name().equals(name);
@@ -380,15 +379,15 @@ final class PlacementTrial {
             for (String flaw = watch(end); !flaw.isEmpty(); flaw = watch(end)) {
                 if (mayExpire && flaw.contains("files")) {
                     mayExpire = false;
-                    // Wait for the leftover files to expire, and pause the hosts meanwhile. Simulating their heartbeats
-                    // for that long would take twenty times as many simulation events as a whole run.
+                    // Wait for the leftover files to expire. Pause the hosts meanwhile, because simulating their
+                    // heartbeats for that long would cost twenty times as much as a whole normal run.
                     IntStream.range(0, processes.hosts()).forEach(host -> processes.pause(host, RESTORE_EXPIRY));
                     processes.run(RESTORE_EXPIRY);
                     end = end.plus(RESTORE_EXPIRY);
                     continue;
                 }
-                // A backup blocks replica moves while it runs. If its client was disconnected, moves stay blocked until
-                // BACKUP_HOLD has passed.
+                // Replicas cannot move during a backup. If the backup's client was disconnected, the moves stay blocked
+                // for the duration BACKUP_HOLD.
                 boolean mayBeHeld =
                         flaw.startsWith(NOT_BEGUN) && processes.time().compareTo(heldUntil) < 0;
                 looks += flaw.equals(AVOIDED) || mayBeHeld ? 0 : 1;
@@ -491,8 +490,8 @@ final class PlacementTrial {
             if (random.nextBoolean()) {
                 processes.runUntilDone(call("pauseMoves/0", HostClient::pauseMoves), CALL_LIMIT);
             }
-            // Too many replica moves after the faults count as a violation. The rollout causes legitimate new moves, so
-            // restart the count.
+            // The trial reports a violation if too many replicas move after the faults have ended. The rollout
+            // legitimately moves replicas, so reset the count.
             movesAfterFaults = 0;
             new Rollout(cluster, steps, random).run();
         }

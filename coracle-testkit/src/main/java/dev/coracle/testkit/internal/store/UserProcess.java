@@ -18,7 +18,7 @@ public interface UserProcess {
     /** Tells whether the process has ended. */
     boolean hasEnded();
 
-    /** Tells whether closing this process's store has begun, or the member embedded in that store has stopped. */
+    /** Returns true if this process has started to close its store, or if the store's embedded member has stopped. */
     boolean isClosed();
 
     /** Runs code on a new simulated thread of this process. */

@@ -33,9 +33,9 @@ public final class BundleReplies {
     private final Consumer<List<CallPart>> sender;
 
     /**
-     * The action that starts the timer which limits how long responses are delayed. It runs only at the end of the
-     * thread's current {@link Burst} of work. By then all responses to the bundle have usually been produced, so no
-     * timer is needed.
+     * Starts the timer that limits how long responses are delayed. This action is deferred until the thread has
+     * finished its current {@link Burst} of work. By then all responses have usually been sent, and the timer need not
+     * be started at all.
      */
     private final Burst.Flush startTimer = this::startTimer;
 
@@ -97,7 +97,10 @@ public final class BundleReplies {
         }
     }
 
-    /** Marks a request as long-running, so that it delays neither the other responses nor the caller's next bundle. */
+    /**
+     * Marks a request as long-running. The other responses are then sent without waiting for it, and the caller may
+     * send its next batch of requests.
+     */
     public void waits(long number) {
         List<CallPart> due;
         synchronized (this) {

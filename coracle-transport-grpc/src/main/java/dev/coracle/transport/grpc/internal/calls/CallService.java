@@ -83,8 +83,8 @@ public final class CallService implements RequestDispatcher.Handler {
     }
 
     /**
-     * Returns the error for a request with an unknown cluster ID. On a host, the ID may belong either to another
-     * cluster or to a group that this host does not run. The host cannot tell which, so the message mentions both.
+     * Returns the error for a request with an unknown cluster ID. A host cannot tell whether the ID belongs to another
+     * cluster, or to a group that runs only on other hosts. Its error message therefore mentions both cases.
      */
     private Status unknownCluster(long clusterId) {
         String text = PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
@@ -95,17 +95,18 @@ public final class CallService implements RequestDispatcher.Handler {
 
     private @Nullable Status refusal(CallRequest request, LocalGroup group, Connection connection) {
         Admission admission = config.admission;
-        // Check that the caller expects the right kind of application only for requests to the root group. A caller of
-        // any other group has already passed this check, because it learned that group's cluster ID from the root
-        // group.
+        // For a request to the root group, check that the cluster runs the kind of application that the caller expects.
+        // Other groups need no check, because their callers must first have asked the root group for the group's
+        // cluster ID.
         Verdict kind = group.id == LocalGroup.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
         if (!kind.isAccepted()) {
             return Status.FAILED_PRECONDITION.withDescription(Statuses.OTHER_KIND + kind.text());
         }
         long node = config.nodeOf(request.from());
         if (node == 0 && request.from() != 0) {
-            // The sender ID is not 0, but the host ID in its lower half is 0. Reject the request. It would otherwise
-            // pass the weaker admission check for clients, and then be handled as if it came from a member.
+            // The sender claims to be a member, but the host ID in the lower 32 bits of its member ID is 0. Reject the
+            // request. It would otherwise get only the weaker admission check for clients, and then be treated as
+            // coming from a member.
             return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
                     + " must be 0, or have the id of a host as its lower half");
         }

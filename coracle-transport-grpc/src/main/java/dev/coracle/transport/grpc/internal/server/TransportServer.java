@@ -78,8 +78,9 @@ public final class TransportServer {
         Scheduler scheduler = transfers.scheduler();
         FrameTls tls = FrameTls.of(config.serverCredentials);
         boolean encrypted = !(config.serverCredentials instanceof InsecureServerCredentials);
-        // Accept Coracle's own frame protocol, which bypasses gRPC, only for the native dialect. With TLS, that
-        // protocol also needs direct access to the certificates. If the credentials do not expose them, tls is null.
+        // Accept Coracle's own frame protocol, which bypasses gRPC, only if the peers are Coracle nodes (the native
+        // dialect). With TLS, that protocol also needs direct access to the certificates. The variable tls is null if
+        // the credentials do not provide that access.
         boolean acceptsFrames = config.dialect == Dialect.NATIVE && (tls != null || !encrypted);
 
         requestBudget = config.requestBudget.atLeast(config.callHandler.reservedRequestBytes());
@@ -155,7 +156,7 @@ public final class TransportServer {
                 .maxConnectionIdle(IDLE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(Dialer.KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(Dialer.KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                // Allow callers to ping twice as often as they are configured to, because their timers may fire early.
+                // Permit keepalive pings at half of the callers' ping interval, because their timers may fire early.
                 .permitKeepAliveTime(Dialer.KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true);
         if (config.dialect == Dialect.RAFT_RS) {
@@ -195,7 +196,7 @@ public final class TransportServer {
         server.shutdown();
     }
 
-    /** Waits for the open gRPC calls, and cancels those that remain. */
+    /** Waits for the open gRPC calls to finish, and cancels them after the timeout. */
     public void terminate(long timeoutMillis) {
         Waiting.upTo(timeoutMillis, server::awaitTermination);
         server.shutdownNow();
@@ -206,10 +207,7 @@ public final class TransportServer {
         snapshotExecutor.execute(snapshots::close);
     }
 
-    /**
-     * Discards the snapshots that are being received for a group that has been closed. The work is done on the calling
-     * thread.
-     */
+    /** Discards the incoming snapshots of a closed group. The work is done on the calling thread. */
     public void dropSnapshots(LocalGroup group) {
         snapshots.drop(group);
     }
@@ -236,8 +234,9 @@ public final class TransportServer {
             if (method.equals(RaftServiceMethods.SEND_MESSAGE.server.getFullMethodName())) {
                 return threads.control;
             }
-            // Refuse the call if the handlers' queue is too long. The limit on pending requests does not cover all
-            // queued calls, so blocked handlers could otherwise let the queue grow without bound.
+            // Refuse the call if too many calls are queued for the handler threads. Not every queued call counts toward
+            // the limit on pending requests, so the queue could otherwise grow without bound while the handlers are
+            // blocked.
             if (threads.handlers.getQueue().size() > Math.max(config.maxCalls, MIN_QUEUED_CALLS)) {
                 metadata.put(RequestDispatcher.BUSY, "1");
                 return Runnable::run;

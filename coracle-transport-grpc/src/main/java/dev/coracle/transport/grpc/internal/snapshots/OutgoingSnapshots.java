@@ -65,8 +65,8 @@ public final class OutgoingSnapshots {
         } else if (other != null) {
             LOG.warn("snapshot {} to {}: another transfer is in progress", snapshot.index(), snapshot.peer());
             if (other.message.term() < message.term()) {
-                // The transfer in progress was started in an earlier term, so the receiver may refuse it. Cancel it, so
-                // that the leader's next attempt to send a snapshot can start.
+                // The other transfer was started in an earlier term, so the receiver may refuse it. Cancel it, because
+                // it would otherwise block the leader's next attempt to send a snapshot.
                 other.cancel("this node is now the leader of a later term");
             }
             inbox.snapshotStatus(message.to(), true);

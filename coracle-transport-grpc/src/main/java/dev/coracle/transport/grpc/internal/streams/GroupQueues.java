@@ -56,8 +56,8 @@ public final class GroupQueues implements SendQueue {
         long peer;
 
         /**
-         * The ID of the remote member that was reported to the local node as unreachable, or 0 if none was. It is reset
-         * to 0 once this queue has sent all its items.
+         * The ID of the peer that this queue has already reported as unreachable, or 0 if there is none. It is reset to
+         * 0 once this queue has sent all its items.
          */
         long reported;
 
@@ -203,8 +203,8 @@ public final class GroupQueues implements SendQueue {
         if (lane.items.isEmpty()) {
             lane.reported = 0;
         } else if (messages.isEmpty() && frame.full) {
-            // Serve this lane first in the next frame. Its item did not fit, and might never fit if the lane went to
-            // the back of the queue.
+            // This group's next item did not fit into the frame, so serve this group first in the next frame. If other
+            // groups always went first, a large item might never fit.
             takingTurns.addFirst(lane);
         } else {
             takingTurns.addLast(lane);

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * the link's own tasks, which run one at a time.
  */
 public interface SendQueue {
-    /** A queued message or note for the member {@code to}, with its encoded size. */
+    /** A queued item for the member {@code to}: either a Raft message or a note (auxiliary data). */
     record Queued(long to, @Nullable Message message, byte @Nullable [] note, int sizeBytes) {
-        /** Returns an upper bound for this item's encoded size in a batch. */
+        /** Returns an upper bound for the bytes that this item adds to a frame. */
         int frameBytes() {
             return sizeBytes + Batch.MESSAGE_OVERHEAD_BYTES;
         }
