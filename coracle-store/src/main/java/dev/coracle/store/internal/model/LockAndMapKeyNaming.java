@@ -56,8 +56,8 @@ public final class LockAndMapKeyNaming {
     }
 
     /**
-     * Reverses {@link #escape}. If {@code escape} cannot have produced the string, then an etcd client wrote it, and it
-     * is returned unchanged.
+     * Reverses {@link #escape}. If that method cannot have produced the string, then an etcd client wrote it, and it is
+     * returned unchanged.
      */
     public static String unescape(String escaped) {
         String name = escaped.replace("%3A", ":").replace("%2F", "/").replace("%25", "%");
