@@ -436,6 +436,37 @@ class SchemaChangesTest {
     }
 
     @Test
+    void passingTheCheckOfOneShardIsNoRollbackForAnother() {
+        var behind = shard.machine;
+        shard.deploy(One.TYPE.task(Tasks.FAX));
+        var compatible = shard.machine;
+        shard.deploy(Four.TYPE.task(Task.of("fax", Letter.class)));
+        var ahead = shard.machine;
+        EntityType<One.Account> undeclared = One.TYPE.task(Tasks.FAX).task(Tasks.POST);
+        shard.directory = new RedeployableShard.Directory();
+        for (var passed : List.of(behind, compatible)) {
+            shard.machine = passed;
+            shard.deploy(undeclared);
+            for (int restarts = 0; restarts < 2; restarts++) {
+                var led = shard.machine;
+                shard.machine = ahead;
+                assertThat(shard.tryDeploy(undeclared))
+                        .startsWith("does not lead")
+                        .contains("overdraft");
+                shard.machine = led;
+                shard.deploy(undeclared);
+            }
+        }
+    }
+
+    @Test
+    void aHostRollsBackToItsPreviousVersionOnAShardThatTheVersionNeverLed() {
+        shard.machine = null;
+        shard.deploy(Two.TYPE);
+        assertThat(shard.tryDeploy(One.TYPE)).isEmpty();
+    }
+
+    @Test
     void aMigrationThatThrowsFailsOnlyItsEntity() {
         one.of("rich").call(new One.Book(1L << 40, 0)).join();
         Entities<Three.Account> three = shard.deploy(Three.TYPE);

@@ -5,12 +5,11 @@ import dev.coracle.effects.SchemaRecordingStateMachine.SchemaStore;
 import dev.coracle.entities.Entities;
 import dev.coracle.entities.internal.conversion.ValueSchema;
 import dev.coracle.entities.internal.format.SchemaHistory;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,13 +66,14 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     /**
      * Returns true if running the current version on a shard counts as a rollback. {@code shardVersions} are the
      * versions that have led the shard. The current version must have run on this host before, and at least one of the
-     * shard's versions must not be known to be older.
+     * shard's versions must be known to be newer. An unknown version may be older, because the current version may only
+     * have passed the check of a shard that the unknown version never led.
      */
     boolean isRollbackFrom(List<Long> shardVersions) {
         List<Long> versions = versions();
         int position = versions.indexOf(own.id);
         return legacy().describes(own)
-                || (position >= 0 && !versions.subList(0, position).containsAll(shardVersions));
+                || (position >= 0 && versions.stream().skip(position).anyMatch(shardVersions::contains));
     }
 
     /**
@@ -83,21 +83,37 @@ record DataDirectorySchemaHistory(SchemaVersion own, SchemaStore store) {
     void record(SchemaHistory shard) {
         synchronized (store) {
             Content before = read();
-            Set<Long> versions = new LinkedHashSet<>(versions());
-            versions.addAll(shard.versions());
-            versions.add(own.id);
             // Once any shard writes its values with schema tags, keep that fact recorded.
             RecordedSchemas last = RecordedSchemas.empty(own)
                     .withOwnVersion(shard.isTagged() || (before != null && before.last.isTagged()));
             List<byte[]> schemas = last.history.entries().stream()
                     .map(entry -> last.schemaOf(entry).bytes)
                     .toList();
-            byte[] bytes = CODEC.encode(new Content(List.copyOf(versions), last.history, schemas));
+            byte[] bytes = CODEC.encode(new Content(versionsWith(shard.versions()), last.history, schemas));
             if (!Arrays.equals(bytes, store.read())) {
                 store.write(bytes);
             }
         }
         store.setUnreadyReason("");
+    }
+
+    /** Returns the known versions, with each unknown version of a shard inserted before the versions that followed it. */
+    private List<Long> versionsWith(List<Long> shardVersions) {
+        List<Long> versions = new ArrayList<>(versions());
+        if (!versions.contains(own.id)) {
+            versions.add(own.id);
+        } else if (!shardVersions.contains(own.id)) {
+            // The shard does not tell whether its versions are older or newer than the running one.
+            return versions;
+        }
+        int next = shardVersions.contains(own.id) ? versions.size() : versions.indexOf(own.id);
+        for (int i = shardVersions.size() - 1; i >= 0; i--) {
+            if (!versions.contains(shardVersions.get(i))) {
+                versions.add(next, shardVersions.get(i));
+            }
+            next = Math.min(next, versions.indexOf(shardVersions.get(i)));
+        }
+        return versions;
     }
 
     private List<Long> versions() {
