@@ -22,11 +22,11 @@ import java.util.function.BiFunction;
  */
 public interface Task<S, I> {
     /**
-     * Defines a type of task.
+     * Defines a type of task. Each call defines a distinct type with its own handler, even if the arguments are equal,
+     * so keep the result in a constant.
      *
      * @param name the name of the task type: 1 to 100 ASCII letters, digits, dots, hyphens and underscores, beginning
-     *     with a letter or digit. The name must be unique in the application, because all entity types on a host share
-     *     the handlers
+     *     with a letter or digit. The name must be unique within an entity type
      * @param input any class that {@code Codec.records} supports as a field
      */
     static <S, I> Task<S, I> of(String name, Class<I> input) {

@@ -62,7 +62,7 @@ final class EntityBeanContainer
         beans.getBeansOfType(TaskHandlerBean.class).forEach((name, bean) -> {
             if (found.put(bean.task(), bean) != null) {
                 throw new IllegalStateException("the TaskHandlerBean " + name + " is not the only one for the task \""
-                        + bean.task().name() + "\"; remove one of them, or give the task types different names");
+                        + bean.task().name() + "\"; remove one of them");
             }
         });
         if (!found.isEmpty() && beans.getDependentBeans(BEAN_NAME).length == 0) {

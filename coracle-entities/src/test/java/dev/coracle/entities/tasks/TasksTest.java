@@ -11,6 +11,8 @@ import dev.coracle.entities.Task;
 import dev.coracle.entities.TaskAttempt;
 import dev.coracle.entities.TaskHandler;
 import dev.coracle.entities.TestEntities;
+import dev.coracle.entities.internal.schema.TaskDefinition;
+import dev.coracle.entities.internal.services.ServiceAndTaskHandlerRegistry;
 import dev.coracle.entities.tasks.Booking.Cancel;
 import dev.coracle.entities.tasks.Booking.Note;
 import dev.coracle.entities.tasks.Booking.Pay;
@@ -18,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Runs tasks and services in {@link TestEntities}. */
@@ -62,6 +65,24 @@ class TasksTest {
         assertThat(attempts).extracting(TaskAttempt::idempotencyKey).hasSize(3).doesNotHaveDuplicates();
         assertThat(attempts.get(0))
                 .isEqualTo(new TaskAttempt("ann", "payment", attempts.get(0).idempotencyKey(), 1));
+    }
+
+    @Test
+    void aTaskOfAnotherEntityTypeWithTheSameNameHasItsOwnHandler() {
+        handle((cents, attempt) -> new Note("paid"));
+        test.handler(Task.<String, Long>of("charge", Long.class), (cents, attempt) -> null);
+        test.call(type, "ann", new Pay(5));
+        assertThat(notes()).containsExactly("paid");
+    }
+
+    @Test
+    void onlyCopiesOfOneTaskWithEqualConcurrencyShareTheirSlots() {
+        ServiceAndTaskHandlerRegistry host = new ServiceAndTaskHandlerRegistry();
+        Function<Task<?, ?>, Object> limit = task -> host.limitOf((TaskDefinition<?, ?>) task);
+        assertThat(limit.apply(CHARGE))
+                .isSameAs(limit.apply(CHARGE.giveUpAfter(3)))
+                .isNotSameAs(limit.apply(CHARGE.concurrency(1)))
+                .isNotSameAs(limit.apply(Task.of("charge", Long.class)));
     }
 
     @Test

@@ -282,7 +282,7 @@ public final class ShardTaskRunner {
             } else if (services.isRunning() && services.handler(type) == null) {
                 warnings.add(
                         subject + "this host has no handler for them. Register one with EntityHost.handler, or as a"
-                                + " TaskHandlerBean");
+                                + " TaskHandlerBean, for the same Task constant that the entity type lists");
             } else if (services.limitOf(type).blockingThreads() > 0) {
                 warnings.add(subject + services.limitOf(type).blockingThreads() + " attempts ignore their interrupt."
                         + " Give the handler's calls a timeout, and restart this host");

@@ -8,7 +8,10 @@ import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link Task}. Two definitions are equal if they have equal names and input classes. */
+/**
+ * Implements {@link Task}. Two definitions are equal if they derive from the same call of {@link #of}. The name and the input
+ * class would not be enough, because they may recur in an entity type with another state.
+ */
 public record TaskDefinition<S, I>(
         String name,
         Class<I> inputClass,
@@ -77,9 +80,8 @@ public record TaskDefinition<S, I>(
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof TaskDefinition<?, ?> task
-                && name.equals(task.name)
-                && inputClass.equals(task.inputClass);
+        // Each call of "of" creates a codec, which equals only itself.
+        return other instanceof TaskDefinition<?, ?> task && inputs.equals(task.inputs);
     }
 
     @Override

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServiceAndTaskHandlerRegistry {
     private final Map<Class<?>, Object> services = new ConcurrentHashMap<>();
     private final Map<Task<?, ?>, TaskHandler<?, ?>> handlers = new ConcurrentHashMap<>();
-    private final Map<Task<?, ?>, TaskConcurrencyLimit> limits = new ConcurrentHashMap<>();
+    private final Map<Map.Entry<Task<?, ?>, Integer>, TaskConcurrencyLimit> limits = new ConcurrentHashMap<>();
     private volatile EntityHost.@Nullable Container container;
 
     public <T> void add(Class<T> type, T service) {
@@ -63,7 +63,9 @@ public final class ServiceAndTaskHandlerRegistry {
         return current == null || current.isRunning();
     }
 
+    /** Returns the slots of a task type. Entity types share them only if they list it with the same concurrency. */
     public TaskConcurrencyLimit limitOf(TaskDefinition<?, ?> task) {
-        return limits.computeIfAbsent(task, absent -> new TaskConcurrencyLimit(task.concurrency()));
+        return limits.computeIfAbsent(
+                Map.entry(task, task.concurrency()), absent -> new TaskConcurrencyLimit(task.concurrency()));
     }
 }
