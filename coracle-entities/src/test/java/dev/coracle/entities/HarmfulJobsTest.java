@@ -264,6 +264,23 @@ class HarmfulJobsTest {
         assertThat(booked).containsExactly(2L);
     }
 
+    /** Fails if a shard runs other jobs while its suspect waits, because those jobs crash the retry of another shard. */
+    @Test
+    void aShardWhoseSuspectWaitsCausesNoPauseOfAHarmlessClass() {
+        InMemoryShard other = shards.get(1);
+        schedule(first, "ann", 1, new Book(2));
+        IntStream.range(0, 9).forEach(i -> schedule(other, "k" + i, 1, fatal));
+        second = 1;
+        ends.add(0);
+        List.of(first, other).forEach(this::step);
+        ends.add(second);
+        // Both shards park their suspects. The first shard gets the turn, but is slow to commit its mark.
+        List.of(first, other, first, other, other).forEach(this::step);
+        runUntil(50);
+        assertThat(warnings()).singleElement().asString().contains("of Run are paused");
+        assertThat(booked).containsExactly(2L);
+    }
+
     @Test
     void aSuccessfulRetryOfThePoisonMessageEndsOnlyAnAutomaticPause() {
         schedule(first, "ann", 1, fatal);
