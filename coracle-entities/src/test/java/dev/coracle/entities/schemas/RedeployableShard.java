@@ -137,9 +137,13 @@ final class RedeployableShard implements EntityShardRouter.Shard {
 
     void deliver() {
         while (!undelivered.isEmpty()) {
-            machine.apply(ShardRequest.CODEC.decode(undelivered.remove(0).letter()), log);
-            settle();
+            receive(ShardRequest.CODEC.decode(undelivered.remove(0).letter()));
         }
+    }
+
+    void receive(ShardRequest message) {
+        machine.apply(message, log);
+        settle();
     }
 
     private void settle() {
