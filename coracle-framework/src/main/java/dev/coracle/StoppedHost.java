@@ -28,7 +28,7 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.EntryType;
 import dev.coracle.wal.FileSnapshotStore;
-import dev.coracle.wal.shared.LogContents;
+import dev.coracle.wal.shared.ReadOnlyGroupLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -258,7 +258,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws StorageException if the group's files are missing or damaged
      */
     public EntryId last(String group) throws StorageException {
-        LogContents log = stored.log(group);
+        ReadOnlyGroupLog log = stored.log(group);
         return new EntryId(log.lastTerm(), log.lastIndex());
     }
 
@@ -379,7 +379,7 @@ public final class StoppedHost implements AutoCloseable {
      * @throws IllegalArgumentException if the group is not one of this host's {@link #groups}
      */
     public void backupGroup(String group, OutputStream out) throws IOException, StorageException {
-        LogContents log = logOf(group);
+        ReadOnlyGroupLog log = logOf(group);
         if (log.snapshot().index() == 0) {
             write(group, log, InputStream.nullInputStream(), 0, out);
             return;
@@ -391,8 +391,8 @@ public final class StoppedHost implements AutoCloseable {
         }
     }
 
-    private LogContents logOf(String group) throws StorageException {
-        LogContents log = stored.log(group);
+    private ReadOnlyGroupLog logOf(String group) throws StorageException {
+        ReadOnlyGroupLog log = stored.log(group);
         if (log.lastIndex() == 0) {
             throw new StorageException("group \"" + group + "\": its replica in " + directory.path()
                     + " has not received the group's log yet. Take it from another survivor");
@@ -404,7 +404,7 @@ public final class StoppedHost implements AutoCloseable {
      * Writes the backup of one group. The minimum version that the cluster of hosts requires is not recorded in the
      * group's own log, so this method adds it to the backup as an extra log entry.
      */
-    private void write(String group, LogContents log, InputStream data, long dataBytes, OutputStream out)
+    private void write(String group, ReadOnlyGroupLog log, InputStream data, long dataBytes, OutputStream out)
             throws IOException, StorageException {
         ClusterIdentityFile file = stored.file();
         GroupMetadata row = stored.row(group);

@@ -101,9 +101,9 @@ public final class BenchCommand implements Callable<Integer> {
             names = "--via",
             paramLabel = "WHOM",
             defaultValue = "leader",
-            converter = Via.Converter.class,
+            converter = ProposalTarget.Converter.class,
             description = "Who is asked: the leader, or any member in turn (leader, any); default ${DEFAULT-VALUE}.")
-    private Via via;
+    private ProposalTarget via;
 
     @Option(
             names = "--reads",
@@ -130,7 +130,7 @@ public final class BenchCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, StartException, StorageException {
         validate();
-        Session session = new Session(newDirectory(dataDirectory, PREFIX));
+        BenchmarkEnvironment session = new BenchmarkEnvironment(newDirectory(dataDirectory, PREFIX));
         try (session) {
             run(session);
         } catch (IOException | StartException | StorageException | RuntimeException e) {
@@ -151,10 +151,10 @@ public final class BenchCommand implements Callable<Integer> {
                 : Files.createTempDirectory(Files.createDirectories(parent), prefix);
     }
 
-    private void run(Session session) throws IOException, StartException, StorageException {
+    private void run(BenchmarkEnvironment session) throws IOException, StartException, StorageException {
         PrintWriter out = spec.commandLine().getOut();
-        Report report = new Report(
-                Machine.here(session.directory()),
+        BenchmarkReport report = new BenchmarkReport(
+                MachineDescription.here(session.directory()),
                 nodes,
                 size,
                 via,
@@ -165,9 +165,9 @@ public final class BenchCommand implements Callable<Integer> {
         report.printHead(out);
         session.cluster().start(nodes, session.directory());
         for (int number : inFlight) {
-            Measurement measurement = measure(session, number);
+            ThroughputAndLatencyResult measurement = measure(session, number);
             report.measurements().add(measurement);
-            Report.print(measurement, out);
+            BenchmarkReport.print(measurement, out);
         }
         if (json != null) {
             report.writeJson(json);
@@ -225,24 +225,25 @@ public final class BenchCommand implements Callable<Integer> {
         }
     }
 
-    private Measurement measure(Session session, int number) throws IOException {
+    private ThroughputAndLatencyResult measure(BenchmarkEnvironment session, int number) throws IOException {
         LocalCluster cluster = session.cluster();
         var leader = cluster.leader();
         long term = leader.status().term();
-        ClosedLoop loop = new ClosedLoop(number, requests(cluster, leader), BenchCommand::isFinal);
+        ClosedLoopLoadGenerator loop =
+                new ClosedLoopLoadGenerator(number, requests(cluster, leader), BenchCommand::isFinal);
         loop.run(TimeUnit.SECONDS.toNanos(warmUpSeconds));
         loop.drain();
         AllocationMeter allocation = new AllocationMeter();
-        DiskProbe.Syncs rawBefore = DiskProbe.measure(session.directory());
+        DiskSyncBenchmark.Syncs rawBefore = DiskSyncBenchmark.measure(session.directory());
         long syncs = cluster.syncs();
         long bytes = allocation.totalBytes();
-        ClosedLoop.Result result = loop.run(TimeUnit.SECONDS.toNanos(seconds));
+        ClosedLoopLoadGenerator.Result result = loop.run(TimeUnit.SECONDS.toNanos(seconds));
         bytes = allocation.totalBytes() - bytes;
         syncs = cluster.syncs() - syncs;
         loop.drain();
-        DiskProbe.Syncs rawAfter = DiskProbe.measure(session.directory());
+        DiskSyncBenchmark.Syncs rawAfter = DiskSyncBenchmark.measure(session.directory());
         boolean leaderChanged = cluster.leader().status().term() != term;
-        return Measurement.of(number, result, syncs, bytes, rawBefore, rawAfter, leaderChanged);
+        return ThroughputAndLatencyResult.of(number, result, syncs, bytes, rawBefore, rawAfter, leaderChanged);
     }
 
     /**
@@ -255,10 +256,10 @@ public final class BenchCommand implements Callable<Integer> {
 
     /** Returns a supplier that sends one request per call, with reads spread evenly among the writes. */
     private Supplier<CompletableFuture<?>> requests(
-            LocalCluster cluster, Raft<byte[], @Nullable Void, Counter> leader) {
+            LocalCluster cluster, Raft<byte[], @Nullable Void, CountingStateMachine> leader) {
         byte[] command = new byte[size];
         Arrays.fill(command, (byte) 'x');
-        var asked = via == Via.LEADER ? List.of(leader) : cluster.members();
+        var asked = via == ProposalTarget.LEADER ? List.of(leader) : cluster.members();
         int[] turn = {0};
         int[] share = {0};
         return () -> {
@@ -268,7 +269,7 @@ public final class BenchCommand implements Callable<Integer> {
                 return member.propose(command);
             }
             share[0] -= ALL_PERCENT;
-            return member.read(Counter::count);
+            return member.read(CountingStateMachine::count);
         };
     }
 }

@@ -1,6 +1,6 @@
 package dev.coracle.benchmarks;
 
-import dev.coracle.benchmarks.DiskMember.Order;
+import dev.coracle.benchmarks.DiskBenchmarkProcess.Order;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -79,10 +79,11 @@ final class DiskBenchCommand implements Callable<Integer> {
         sizes.forEach(size -> BenchCommand.require(spec, size > 0, "--megabytes", size, "must be at least 1"));
         BenchCommand.require(spec, awaySeconds >= 0, "--away", awaySeconds, "must not be negative");
         RocksDB.loadLibrary();
-        Session session = new Session(BenchCommand.newDirectory(dataDirectory, "coracle-bench-disk-"));
+        BenchmarkEnvironment session =
+                new BenchmarkEnvironment(BenchCommand.newDirectory(dataDirectory, "coracle-bench-disk-"));
         Runtime.getRuntime().addShutdownHook(new Thread(this::killAll, "coracle-bench-kill"));
         try (session) {
-            Machine machine = Machine.here(session.directory());
+            MachineDescription machine = MachineDescription.here(session.directory());
             print(
                     "%d cores, %s, %s, RocksDB %s",
                     machine.cores(), machine.jvm(), machine.fileSystem(), RocksDB.rocksdbVersion());
@@ -93,7 +94,7 @@ final class DiskBenchCommand implements Callable<Integer> {
                 } finally {
                     killAll();
                 }
-                Session.delete(directory);
+                BenchmarkEnvironment.delete(directory);
             }
         } catch (IOException e) {
             if (!session.isInterrupted()) {
@@ -149,7 +150,7 @@ final class DiskBenchCommand implements Callable<Integer> {
         row(
                 "away for " + awaySeconds + " s under load",
                 "%,d MB missed, transfers: %d",
-                missed / DiskMember.ROWS_PER_MEGABYTE,
+                missed / DiskBenchmarkProcess.ROWS_PER_MEGABYTE,
                 third.ask(Order.TRANSFERS));
         for (Member member : List.of(first, second, third)) {
             member.notePeak();
@@ -199,7 +200,7 @@ final class DiskBenchCommand implements Callable<Integer> {
                 secondsSince(begin),
                 bytes / 1_000_000,
                 files.size());
-        Session.delete(to);
+        BenchmarkEnvironment.delete(to);
     }
 
     private static double secondsSince(long beginNanos) {
@@ -218,7 +219,7 @@ final class DiskBenchCommand implements Callable<Integer> {
         processes.forEach(process -> process.destroyForcibly().onExit().join());
     }
 
-    /** A handle for a {@link DiskMember} that runs in a child process. */
+    /** A handle for a {@link DiskBenchmarkProcess} that runs in a child process. */
     private final class Member {
         final Path directory;
         final int megabytes;
@@ -243,7 +244,7 @@ final class DiskBenchCommand implements Callable<Integer> {
                             "-Dslf4j.internal.verbosity=ERROR",
                             "-cp",
                             System.getProperty("java.class.path"),
-                            DiskMember.class.getName(),
+                            DiskBenchmarkProcess.class.getName(),
                             directory.toString(),
                             String.valueOf(megabytes),
                             address,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An in-process cluster of durable nodes that communicate over loopback and use the default settings. */
 public final class LocalCluster implements AutoCloseable {
-    private final List<Raft<byte[], @Nullable Void, Counter>> members = new CopyOnWriteArrayList<>();
+    private final List<Raft<byte[], @Nullable Void, CountingStateMachine>> members = new CopyOnWriteArrayList<>();
     private boolean closed;
 
     /** A cluster without nodes. */
@@ -34,7 +34,7 @@ public final class LocalCluster implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the cluster is closed");
         }
-        var builder = Raft.builder(new Counter(), Codec.bytes(), Codec.nothing())
+        var builder = Raft.builder(new CountingStateMachine(), Codec.bytes(), Codec.nothing())
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(directory);
         members.add(
@@ -44,14 +44,14 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     /** The members in the order of their start. */
-    List<Raft<byte[], @Nullable Void, Counter>> members() {
+    List<Raft<byte[], @Nullable Void, CountingStateMachine>> members() {
         return members;
     }
 
     /** Returns the leader. If there is none yet, waits for one by sending a request. */
-    public Raft<byte[], @Nullable Void, Counter> leader() {
+    public Raft<byte[], @Nullable Void, CountingStateMachine> leader() {
         while (true) {
-            for (Raft<byte[], @Nullable Void, Counter> member : members) {
+            for (Raft<byte[], @Nullable Void, CountingStateMachine> member : members) {
                 if (member.leader()
                         .map(Member::id)
                         .filter(id -> id == member.id())
@@ -66,7 +66,7 @@ public final class LocalCluster implements AutoCloseable {
     /** Returns the total number of log syncs of all members so far. */
     long syncs() {
         long sum = 0;
-        for (Raft<byte[], @Nullable Void, Counter> member : members) {
+        for (Raft<byte[], @Nullable Void, CountingStateMachine> member : members) {
             sum += member.status().syncs();
         }
         return sum;

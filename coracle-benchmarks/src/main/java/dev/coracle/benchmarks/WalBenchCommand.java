@@ -91,7 +91,7 @@ final class WalBenchCommand implements Callable<Integer> {
                 "--segment-bytes",
                 segmentBytes,
                 "must be from " + LEAST_SEGMENT_BYTES + " to " + MOST_SEGMENT_BYTES);
-        Session session = new Session(BenchCommand.newDirectory(dataDirectory, PREFIX));
+        BenchmarkEnvironment session = new BenchmarkEnvironment(BenchCommand.newDirectory(dataDirectory, PREFIX));
         try (session) {
             run(session);
         } catch (IOException | StorageException | RuntimeException e) {
@@ -102,10 +102,10 @@ final class WalBenchCommand implements Callable<Integer> {
         return session.isInterrupted() ? BenchCommand.INTERRUPTED : 0;
     }
 
-    private void run(Session session) throws IOException, StorageException {
+    private void run(BenchmarkEnvironment session) throws IOException, StorageException {
         PrintWriter out = spec.commandLine().getOut();
-        WalReport report = new WalReport(
-                Machine.here(session.directory()),
+        WalBenchmarkReport report = new WalBenchmarkReport(
+                MachineDescription.here(session.directory()),
                 ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage(),
                 segmentBytes,
                 warmUpSeconds,
@@ -115,21 +115,22 @@ final class WalBenchCommand implements Callable<Integer> {
         long warmUpNanos = TimeUnit.SECONDS.toNanos(warmUpSeconds);
         long nanos = TimeUnit.SECONDS.toNanos(seconds);
         report.printHead(out);
-        WalReport.printAppendHead(out);
+        WalBenchmarkReport.printAppendHead(out);
         for (int entries : BATCHES) {
             Path directory = Files.createDirectory(session.directory().resolve("append-" + entries));
-            try (WalAppends appends = new WalAppends(directory, entries, segmentBytes)) {
+            try (WalAppendBenchmark appends = new WalAppendBenchmark(directory, entries, segmentBytes)) {
                 report.add(appends.measure(warmUpNanos, nanos, session::isInterrupted), out);
             }
-            Session.delete(directory);
+            BenchmarkEnvironment.delete(directory);
         }
-        WalReport.printReplayHead(out);
+        WalBenchmarkReport.printReplayHead(out);
         for (int bytes : List.of(SMALL_RECORD, LARGE_RECORD)) {
             Path directory = Files.createDirectory(session.directory().resolve("replay-" + bytes));
             report.add(
-                    new WalReplay(directory, bytes, segmentBytes).measure(warmUpNanos, nanos, session::isInterrupted),
+                    new WalReplayBenchmark(directory, bytes, segmentBytes)
+                            .measure(warmUpNanos, nanos, session::isInterrupted),
                     out);
-            Session.delete(directory);
+            BenchmarkEnvironment.delete(directory);
         }
         if (json != null) {
             report.writeJson(json);

@@ -34,7 +34,7 @@ public final class Main {
     static {
         // The demo and the torture test start child processes, and so need the name of the main class.
         COMMANDS.put("demo", () -> new Demo(Main.class.getName()));
-        COMMANDS.put("store", () -> new StoreCommand(Logging::setLevels));
+        COMMANDS.put("store", () -> new StoreCommand(LoggingConfigurer::setLevels));
         COMMANDS.put("locks", LocksCommand::new);
         COMMANDS.put("entities", EntitiesCommand::new);
         COMMANDS.put("cluster", ClusterCommand::new);
@@ -42,7 +42,7 @@ public final class Main {
                 "describe",
                 () -> new DescribeCommand(MemstoreCommand.inspector().or(ClusterKind.STORE, StoreInspector.create())));
         COMMANDS.put("wal", WalCommand::new);
-        COMMANDS.put("memstore", () -> new MemstoreCommand(Logging::setLevels));
+        COMMANDS.put("memstore", () -> new MemstoreCommand(LoggingConfigurer::setLevels));
         COMMANDS.put("raftexample", Raftexample::new);
         COMMANDS.put("bench", BenchCommand::new);
         COMMANDS.put("simulate", SimulateCommand::new);
@@ -66,14 +66,14 @@ public final class Main {
             Security.setProperty("networkaddress.cache.ttl", "2");
         }
         try {
-            Logging.configure(System.getenv("CORACLE_LOG"));
+            LoggingConfigurer.configure(System.getenv("CORACLE_LOG"));
         } catch (IllegalArgumentException e) {
             System.err.println("coracle: " + e.getMessage());
             System.exit(CommandLine.ExitCode.USAGE);
         }
         int status = run(writer(System.out), writer(System.err), arguments);
         // Exit explicitly, because a command may leave threads running.
-        Logging.stop();
+        LoggingConfigurer.stop();
         System.exit(status);
     }
 
@@ -95,7 +95,7 @@ public final class Main {
                 .setParameterExceptionHandler(Main::onWrongArguments)
                 .setExecutionExceptionHandler(Main::onFailure);
         try {
-            List<String> expanded = ArgumentFiles.expand(program.getCommandSpec(), arguments);
+            List<String> expanded = ArgumentFileExpander.expand(program.getCommandSpec(), arguments);
             OptionsFromEnvironment.requireReadable(expanded, program.getCommandSpec());
             return program.execute(expanded.toArray(String[]::new));
         } catch (CommandLine.ParameterException unreadable) {

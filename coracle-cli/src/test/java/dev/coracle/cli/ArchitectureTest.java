@@ -297,7 +297,7 @@ class ArchitectureTest {
 
     @Test
     void onlyTheEntryPointsKnowTheLoop() {
-        assertThat(usersOf(".node.internal.loop.Loop")).containsOnly("RaftNode", "AgentRunner", "Node");
+        assertThat(usersOf(".node.internal.loop.RaftEventLoop")).containsOnly("RaftNode", "AgentRunner", "Node");
     }
 
     private static Stream<String> usersOf(String name) {

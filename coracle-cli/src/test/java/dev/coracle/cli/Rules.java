@@ -208,7 +208,8 @@ record Rules(String root) {
 
     /** The disk is the machine's, also without effect for a benchmark, or the simulator's; others wrap the seam above. */
     ArchRule onlyTheseDisksExist() {
-        List<String> disks = List.of(root + ".node.FileDisk", root + ".sim.SimDisk", root + ".benchmarks.BlindDisk");
+        List<String> disks =
+                List.of(root + ".node.FileDisk", root + ".sim.SimDisk", root + ".benchmarks.WriteDiscardingDisk");
         DescribedPredicate<JavaClass> isOneOfThem = DescribedPredicate.describe("be one of " + disks, found -> {
             String name = found.getName();
             return disks.contains(name) || disks.stream().anyMatch(disk -> name.startsWith(disk + "$"));

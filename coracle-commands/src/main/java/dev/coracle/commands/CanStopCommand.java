@@ -24,11 +24,14 @@ import picocli.CommandLine.Parameters;
         description = "Tells whether every group keeps a majority that can commit without a member or host.",
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {"0:it may stop", "1:it may not: the text says why", "2:wrong arguments"})
-final class CanStopCommand extends ClusterOperations.Operation {
+final class CanStopCommand extends MembershipCommands.Operation {
     private static final int MAX_LINES = 20;
     private static final long PAUSE_MILLIS = 500;
 
-    @Parameters(paramLabel = "ID", converter = IdConverter.class, description = "The member's id, as status prints it.")
+    @Parameters(
+            paramLabel = "ID",
+            converter = MemberIdConverter.class,
+            description = "The member's id, as status prints it.")
     private long id;
 
     @Option(names = "--new-volume", description = "Asks whether it may lose its data too.")
@@ -49,7 +52,7 @@ final class CanStopCommand extends ClusterOperations.Operation {
         long beganNanos = System.nanoTime();
         BooleanSupplier again =
                 () -> patience.compareTo(Duration.ofNanos(System.nanoTime() - beganNanos)) > 0 && pause();
-        RunningCluster.member(ask(client::members, again), id);
+        ClusterConnectionOptions.member(ask(client::members, again), id);
         StopCheck check;
         do {
             check = ask(() -> client.canStop(id), again);
@@ -61,7 +64,7 @@ final class CanStopCommand extends ClusterOperations.Operation {
             check.remarks().forEach(object.putArray("remarks")::add);
             out.println(object);
         } else {
-            out.println(ClusterTable.name(id) + (refusals.isEmpty() ? " may" : " must not")
+            out.println(ClusterStatusFormatter.name(id) + (refusals.isEmpty() ? " may" : " must not")
                     + (newVolume ? " get a new volume" : " stop") + " now");
             print(refusals, "", out);
             print(check.remarks(), "note: ", out);
@@ -76,7 +79,7 @@ final class CanStopCommand extends ClusterOperations.Operation {
     static <T> T ask(Supplier<CompletableFuture<T>> request, BooleanSupplier again) {
         while (true) {
             try {
-                return RunningCluster.await(request.get());
+                return ClusterConnectionOptions.await(request.get());
             } catch (CommandFailedException e) {
                 if (!again.getAsBoolean()) {
                     throw e;
@@ -90,7 +93,7 @@ final class CanStopCommand extends ClusterOperations.Operation {
     }
 
     private static void print(List<String> lines, String prefix, PrintWriter out) {
-        lines.stream().limit(MAX_LINES).forEach(line -> out.println(prefix + GroupTable.visible(line)));
+        lines.stream().limit(MAX_LINES).forEach(line -> out.println(prefix + GroupStatusFormatter.visible(line)));
         if (lines.size() > MAX_LINES) {
             out.println(prefix + "and " + (lines.size() - MAX_LINES) + " more groups, which --json lists");
         }

@@ -9,7 +9,7 @@ import dev.coracle.StoreRevisions;
 import dev.coracle.node.FileDisk;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.text.Phrase;
-import dev.coracle.wal.shared.HostContents;
+import dev.coracle.wal.shared.ReadOnlySharedLog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;
@@ -36,36 +36,36 @@ import picocli.CommandLine.Spec;
         name = "cluster",
         description = "Takes care of clusters, whatever application they run.",
         mixinStandardHelpOptions = true,
-        versionProvider = Version.class,
+        versionProvider = ManifestVersionProvider.class,
         subcommands = {
-            ClusterOperations.Status.class,
-            ClusterOperations.Watch.class,
-            ClusterOperations.Members.class,
-            GroupOperations.Groups.class,
-            GroupOperations.Balance.class,
-            GroupOperations.Restart.class,
-            PlacementOperations.Show.class,
-            PlacementOperations.Move.class,
-            PlacementOperations.Cancel.class,
-            PlacementOperations.Drain.class,
-            PlacementOperations.Pause.class,
-            PlacementOperations.Resume.class,
-            LifeOperations.Create.class,
-            LifeOperations.Delete.class,
-            LifeOperations.Repair.class,
+            MembershipCommands.Status.class,
+            MembershipCommands.Watch.class,
+            MembershipCommands.Members.class,
+            GroupAdminCommands.Groups.class,
+            GroupAdminCommands.Balance.class,
+            GroupAdminCommands.Restart.class,
+            ReplicaPlacementCommands.Show.class,
+            ReplicaPlacementCommands.Move.class,
+            ReplicaPlacementCommands.Cancel.class,
+            ReplicaPlacementCommands.Drain.class,
+            ReplicaPlacementCommands.Pause.class,
+            ReplicaPlacementCommands.Resume.class,
+            GroupLifecycleCommands.Create.class,
+            GroupLifecycleCommands.Delete.class,
+            GroupLifecycleCommands.Repair.class,
             RecoverGroupCommand.class,
-            LifeOperations.Restore.class,
+            GroupLifecycleCommands.Restore.class,
             CanStopCommand.class,
-            ClusterOperations.Add.class,
-            ClusterOperations.Replace.class,
-            ClusterOperations.Remove.class,
-            ClusterOperations.Promote.class,
-            ClusterOperations.Demote.class,
-            ClusterOperations.Transfer.class,
-            ClusterOperations.Snapshot.class,
+            MembershipCommands.Add.class,
+            MembershipCommands.Replace.class,
+            MembershipCommands.Remove.class,
+            MembershipCommands.Promote.class,
+            MembershipCommands.Demote.class,
+            MembershipCommands.Transfer.class,
+            MembershipCommands.Snapshot.class,
             VerifyCommand.class,
             EffectsCommand.class,
-            RequireCommand.class
+            RequireVersionCommand.class
         },
         synopsisSubcommandLabel = "COMMAND")
 public final class ClusterCommand implements Runnable {
@@ -89,7 +89,7 @@ public final class ClusterCommand implements Runnable {
                 "That of a running cluster has everything that was acknowledged before, and holds up no command. That of hosts has all their groups, unless some are left out.",
             },
             mixinStandardHelpOptions = true,
-            versionProvider = Version.class,
+            versionProvider = ManifestVersionProvider.class,
             preprocessor = OptionsFromEnvironment.class,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
@@ -104,8 +104,8 @@ public final class ClusterCommand implements Runnable {
                     Path file,
             @ArgGroup(multiplicity = "1") Origin origin,
             @Mixin BackupOptions options) {
-        return Work.run(spec, () -> {
-            new BackupTarget(spec, out -> origin.backup(out, options)).write(file, origin.directories.isEmpty());
+        return CommandAction.run(spec, () -> {
+            new BackupFileWriter(spec, out -> origin.backup(out, options)).write(file, origin.directories.isEmpty());
             return ExitCode.OK;
         });
     }
@@ -135,7 +135,7 @@ public final class ClusterCommand implements Runnable {
                 backupRunning(out, options);
             } else if (directories.size() > 1) {
                 backupStopped(new ArrayList<>(), out, options);
-            } else if (HostContents.isIn(new FileDisk(), directory)) {
+            } else if (ReadOnlySharedLog.isIn(new FileDisk(), directory)) {
                 try (StoppedHost host = StoppedHost.open(directory)) {
                     if (options.without.isEmpty()) {
                         host.backup(out);
@@ -176,14 +176,14 @@ public final class ClusterCommand implements Runnable {
                     .requestTimeout(options.timeout)
                     .open()) {
                 if (!options.without.isEmpty()) {
-                    RunningCluster.requireHosts(client, "--without");
+                    ClusterConnectionOptions.requireHosts(client, "--without");
                 }
                 try {
                     client.backup(out);
                 } catch (IOException e) {
                     // The backup request above works only on standalone members. If the cluster consists of hosts, they
                     // have refused it before anything was written, so repeat the backup with a HostClient.
-                    if (!RunningCluster.areHosts(client) && !Phrase.IS_HOST.isIn(e.getMessage())) {
+                    if (!ClusterConnectionOptions.areHosts(client) && !Phrase.IS_HOST.isIn(e.getMessage())) {
                         throw e;
                     }
                     backupHosts(out, options);
@@ -198,14 +198,15 @@ public final class ClusterCommand implements Runnable {
                     .open()) {
                 if (!options.without.isEmpty()) {
                     List<String> doubts = new ArrayList<>();
-                    List<String> existing = GroupChoice.existing(hosts, doubts::add);
+                    List<String> existing = GroupFilterOption.existing(hosts, doubts::add);
                     if (doubts.isEmpty()) {
                         // Called only for validation: it throws if a name given with --without matches no group.
                         options.keep(existing);
                     }
                 }
                 hosts.backupMatching(options::wants, out)
-                        .forEach(warning -> Work.note(options.command, "warning: " + GroupTable.visible(warning)));
+                        .forEach(warning -> CommandAction.note(
+                                options.command, "warning: " + GroupStatusFormatter.visible(warning)));
             }
         }
     }
@@ -237,12 +238,12 @@ public final class ClusterCommand implements Runnable {
         private ClientOptions client;
 
         boolean wants(String group) {
-            return without.stream().noneMatch(name -> GroupChoice.isMeant(group, name));
+            return without.stream().noneMatch(name -> GroupFilterOption.isMeant(group, name));
         }
 
         List<String> keep(List<String> groups) {
             List<String> kept = new ArrayList<>(groups);
-            kept.removeAll(GroupChoice.matching(groups, without));
+            kept.removeAll(GroupFilterOption.matching(groups, without));
             if (kept.isEmpty()) {
                 throw new CommandFailedException("--without leaves no group");
             }
@@ -259,12 +260,12 @@ public final class ClusterCommand implements Runnable {
                         + " directories.",
             },
             mixinStandardHelpOptions = true,
-            versionProvider = Version.class,
+            versionProvider = ManifestVersionProvider.class,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {"0:the directory holds the member", "1:it does not: the text says why", "2:wrong arguments"
             })
     int restore(
-            @Parameters(paramLabel = "FILE", description = BackupInput.DESCRIPTION) Path file,
+            @Parameters(paramLabel = "FILE", description = BackupFileReader.DESCRIPTION) Path file,
             @Option(
                             names = {"--data-dir", "--data-directory"},
                             paramLabel = "DIR",
@@ -276,15 +277,15 @@ public final class ClusterCommand implements Runnable {
                             description =
                                     "For hosts: leaves the groups to restore-groups, and refuses their requests until then.")
                     boolean withoutGroups,
-            @Mixin Continuation options) {
-        return Work.run(spec, () -> {
+            @Mixin ResumePublishingOptions options) {
+        return CommandAction.run(spec, () -> {
             if (withoutGroups && (options.publishes() || options.revisions() == StoreRevisions.SMALL)) {
                 throw new IllegalArgumentException(
                         "--without-groups: give --publish and --small-revisions to restore-groups instead");
             }
-            LastEvents events = new LastEvents(spec.commandLine().getOut(), options.publishes());
-            RestoreUndo undo = new RestoreUndo(directory);
-            BackupInput in = new BackupInput(file);
+            LastEventPrinter events = new LastEventPrinter(spec.commandLine().getOut(), options.publishes());
+            FailedRestoreCleanup undo = new FailedRestoreCleanup(directory);
+            BackupFileReader in = new BackupFileReader(file);
             try (in) {
                 if (withoutGroups) {
                     if (!in.isOfHosts()) {
@@ -328,7 +329,7 @@ public final class ClusterCommand implements Runnable {
                         + " was acknowledged.",
             },
             mixinStandardHelpOptions = true,
-            versionProvider = Version.class,
+            versionProvider = ManifestVersionProvider.class,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {
                 "0:the member is the only one of a new cluster",
@@ -338,14 +339,15 @@ public final class ClusterCommand implements Runnable {
     int recover(
             @Parameters(paramLabel = "DIR", description = "The member's data directory.") Path directory,
             @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
-            @Mixin Continuation options) {
-        return Work.run(spec, () -> {
+            @Mixin ResumePublishingOptions options) {
+        return CommandAction.run(spec, () -> {
             beginWith(directory, yes, options);
             return ExitCode.OK;
         });
     }
 
-    private void beginWith(Path directory, boolean yes, Continuation options) throws StartException, StorageException {
+    private void beginWith(Path directory, boolean yes, ResumePublishingOptions options)
+            throws StartException, StorageException {
         PrintWriter out = spec.commandLine().getOut();
         try (StoppedMember survivor = StoppedMember.open(directory)) {
             String members =
@@ -356,7 +358,7 @@ public final class ClusterCommand implements Runnable {
                     "its last entry: term %s, index %d%n",
                     Long.toUnsignedString(survivor.last().term()),
                     survivor.last().index());
-            survivor.lastEvent().ifPresent(new LastEvents(out, options.publishes()));
+            survivor.lastEvent().ifPresent(new LastEventPrinter(out, options.publishes()));
             out.println("""
 
                     Take the survivor whose last entry has the highest term and, with equal terms, the highest index.
@@ -364,7 +366,8 @@ public final class ClusterCommand implements Runnable {
                     acknowledged and is not there is lost. The other members never get into the new cluster with
                     what they have: set their directories aside, and let them join with empty ones.
                     """);
-            Confirmation.require("This member leaves its cluster for good and begins another one.", directory, yes);
+            ConfirmationPrompt.require(
+                    "This member leaves its cluster for good and begins another one.", directory, yes);
             survivor.beginNewCluster(options.revisions());
             if (options.publishes()) {
                 survivor.releasePublishers();

@@ -25,7 +25,7 @@ import picocli.CommandLine.Spec;
                     + " tail. The commands of this application are decoded; those of others are printed in hex.",
         },
         mixinStandardHelpOptions = true,
-        versionProvider = Version.class,
+        versionProvider = ManifestVersionProvider.class,
         synopsisSubcommandLabel = "COMMAND")
 public final class DescribeCommand implements Runnable {
     private final Inspector<?> inspector;
@@ -73,7 +73,7 @@ public final class DescribeCommand implements Runnable {
                         from,
                         to == null ? Long.MAX_VALUE : to,
                         spec.commandLine().getOut(),
-                        note -> Work.note(spec, note));
+                        note -> CommandAction.note(spec, note));
     }
 
     @Command(
@@ -98,7 +98,7 @@ public final class DescribeCommand implements Runnable {
                         directory,
                         new Inspector.Format(raw, json),
                         spec.commandLine().getOut(),
-                        note -> Work.note(spec, note));
+                        note -> CommandAction.note(spec, note));
     }
 
     private Inspector<?> inspectorOf(@Nullable String group) {
@@ -113,7 +113,7 @@ public final class DescribeCommand implements Runnable {
                 "For a cluster of Coracle, cluster status tells more.",
             },
             mixinStandardHelpOptions = true,
-            versionProvider = Version.class,
+            versionProvider = ManifestVersionProvider.class,
             preprocessor = OptionsFromEnvironment.class,
             exitCodeListHeading = "%nExit status:%n",
             exitCodeList = {"0:it has answered", "1:it has not: the text says why", "2:wrong arguments"})
@@ -121,9 +121,9 @@ public final class DescribeCommand implements Runnable {
             @Parameters(paramLabel = "HOST:PORT", description = "The node's Raft address.") String address,
             @Option(names = "--json", description = "Prints the JSON object that the node has sent.") boolean json,
             @Mixin TlsOptions tls) {
-        return Work.run(spec, () -> {
-            String answer = NodeState.ask(address, tls.credentials());
-            spec.commandLine().getOut().println(json ? answer : NodeState.text(answer));
+        return CommandAction.run(spec, () -> {
+            String answer = NodeDebugStateFetcher.ask(address, tls.credentials());
+            spec.commandLine().getOut().println(json ? answer : NodeDebugStateFetcher.text(answer));
             return ExitCode.OK;
         });
     }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
             "1:a group does not answer, or refuses; or, if nothing is to be changed, a publisher or a recipient fails, or work is parked",
             "2:wrong arguments"
         })
-final class EffectsCommand extends ClusterOperations.Operation {
+final class EffectsCommand extends MembershipCommands.Operation {
     private static final int MAX_SEARCHES = 5;
     private static final int MESSAGE_PATIENCE_SECONDS = 10;
 
@@ -67,7 +67,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
     private @Nullable Integer timers;
 
     @Mixin
-    private GroupChoice groups;
+    private GroupFilterOption groups;
 
     @Override
     int run(ClusterClient client, PrintWriter out) throws IOException {
@@ -83,7 +83,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
         }
         EffectId last = upTo == null ? EffectId.NONE : EffectId.parse(upTo);
         if (!groups.appliesTo(client)) {
-            return perform(client.effects(), last, line -> out.println(GroupTable.visible(line))) ? 0 : 1;
+            return perform(client.effects(), last, line -> out.println(GroupStatusFormatter.visible(line))) ? 0 : 1;
         }
         if ((topic != null || recipient != null) && !groups.isOneGroup(cluster)) {
             throw new IllegalArgumentException(
@@ -98,7 +98,9 @@ final class EffectsCommand extends ClusterOperations.Operation {
                 cluster,
                 out,
                 (hosts, group) -> perform(
-                        hosts.effects(group), last, line -> out.println(GroupTable.visible(group + ": " + line))));
+                        hosts.effects(group),
+                        last,
+                        line -> out.println(GroupStatusFormatter.visible(group + ": " + line))));
     }
 
     private int acceptAllGaps(ClusterClient client, PrintWriter out) throws IOException {
@@ -106,9 +108,9 @@ final class EffectsCommand extends ClusterOperations.Operation {
             throw new IllegalArgumentException(
                     "--accept-gaps: is for all groups, and goes with no other choice; for one gap, use --group and --accept-gap");
         }
-        RunningCluster.requireHosts(client, "--accept-gaps");
+        ClusterConnectionOptions.requireHosts(client, "--accept-gaps");
         try (HostClient hosts = cluster.openHosts()) {
-            GapReport report = RunningCluster.await(hosts.acceptGaps());
+            GapReport report = ClusterConnectionOptions.await(hosts.acceptGaps());
             print(report, out);
             out.println("accepted gaps: " + report.gaps().size());
             return report.problems().isEmpty() ? 0 : 1;
@@ -122,11 +124,11 @@ final class EffectsCommand extends ClusterOperations.Operation {
      */
     static void warnOfGaps(HostClient hosts, PrintWriter out) {
         try {
-            GapReport report = RunningCluster.await(hosts.gaps());
+            GapReport report = ClusterConnectionOptions.await(hosts.gaps());
             // Repeat the search if some groups could not be checked, because the restored groups may still be electing
             // their leaders.
             for (int tries = 1; tries < MAX_SEARCHES && !report.problems().isEmpty(); tries++) {
-                report = RunningCluster.await(hosts.gaps());
+                report = ClusterConnectionOptions.await(hosts.gaps());
             }
             print(report, out);
             if (report.hasGoneGroups()) {
@@ -139,18 +141,19 @@ final class EffectsCommand extends ClusterOperations.Operation {
                         "warning: these messages wait; correct your data, and go on with `cluster effects --accept-gaps`");
             }
         } catch (CommandFailedException e) {
-            out.println(GroupTable.visible(
+            out.println(GroupStatusFormatter.visible(
                     "warning: look for gaps with `cluster effects`; this search has failed: " + e.getMessage()));
         }
     }
 
     private static void print(GapReport report, PrintWriter out) {
         report.gaps()
-                .forEach(gap -> out.println(GroupTable.visible("gap from " + gap.sender() + " to " + gap.recipient()
-                        + ": delivered up to " + gap.delivered() + ", received up to " + gap.received())));
+                .forEach(gap ->
+                        out.println(GroupStatusFormatter.visible("gap from " + gap.sender() + " to " + gap.recipient()
+                                + ": delivered up to " + gap.delivered() + ", received up to " + gap.received())));
         report.problems()
                 .forEach((group, problem) ->
-                        out.println(GroupTable.visible("warning: " + group + " may have gaps: " + problem)));
+                        out.println(GroupStatusFormatter.visible("warning: " + group + " may have gaps: " + problem)));
     }
 
     /**
@@ -159,26 +162,26 @@ final class EffectsCommand extends ClusterOperations.Operation {
      */
     private boolean perform(EffectsControl effects, EffectId last, Consumer<String> lines) {
         if (topic != null) {
-            if (RunningCluster.await(effects.status()).backlogs().stream()
+            if (ClusterConnectionOptions.await(effects.status()).backlogs().stream()
                     .noneMatch(backlog -> backlog.kind() == EffectsStatus.Kind.EVENTS
                             && backlog.name().equals(topic))) {
-                throw new IllegalArgumentException("--drop: \"" + GroupTable.visible(topic)
+                throw new IllegalArgumentException("--drop: \"" + GroupStatusFormatter.visible(topic)
                         + "\" has no pending events; without options, this command lists the topics that have");
             }
             // An older leader (format level 7) cannot count events, so tolerate a failure of the count.
             String count = effects.countEvents(topic, last)
                     .handle((number, failure) -> failure == null ? number.toString() : "an unknown number")
                     .join();
-            RunningCluster.await(effects.dropEvents(topic, last));
+            ClusterConnectionOptions.await(effects.dropEvents(topic, last));
             lines.accept("discarded events of " + topic + ": " + count);
         }
         if (recipient != null) {
-            RunningCluster.await(effects.acceptGap(recipient));
+            ClusterConnectionOptions.await(effects.acceptGap(recipient));
         }
         if (release) {
-            RunningCluster.await(effects.releasePublishers());
+            ClusterConnectionOptions.await(effects.releasePublishers());
         }
-        EffectsStatus status = RunningCluster.await(effects.status());
+        EffectsStatus status = ClusterConnectionOptions.await(effects.status());
         if (status.usage().isEmpty()) {
             lines.accept("no effects");
             return true;
@@ -214,7 +217,7 @@ final class EffectsCommand extends ClusterOperations.Operation {
         }
         status.gaps().forEach(gap -> lines.accept("gap to " + gap.recipient() + ": " + gap.text()));
         if (timers != null) {
-            List<PendingTimer> next = RunningCluster.await(effects.timers(timers));
+            List<PendingTimer> next = ClusterConnectionOptions.await(effects.timers(timers));
             next.forEach(timer -> lines.accept("timer " + timer));
             if (next.isEmpty() && status.timers() > 0) {
                 lines.accept("timers of entities are not listed here; `coracle entities show` lists those of one");

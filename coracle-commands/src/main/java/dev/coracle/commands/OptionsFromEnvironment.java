@@ -76,7 +76,7 @@ public class OptionsFromEnvironment implements IParameterPreprocessor {
             if (argument.indexOf('\ufffd') >= 0) {
                 throw new ParameterException(
                         command.commandLine(),
-                        '"' + GroupTable.visible(argument.replace('\ufffd', '?'))
+                        '"' + GroupStatusFormatter.visible(argument.replace('\ufffd', '?'))
                                 + "\" has characters that cannot be decoded. Pass it as UTF-8, and set a UTF-8 locale that"
                                 + " `locale -a` lists, such as LC_ALL=C.UTF-8");
             }

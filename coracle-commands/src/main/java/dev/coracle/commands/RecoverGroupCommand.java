@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
         name = "recover-group",
         description =
                 "Makes groups that have lost their majority anew from their best surviving replicas. It first says what may be lost.")
-final class RecoverGroupCommand extends GroupOperations.Operation {
+final class RecoverGroupCommand extends GroupAdminCommands.Operation {
     @Parameters(paramLabel = "NAME", arity = "0..1", description = "A group, or a shard such as carts/7.")
     private @Nullable String name;
 
@@ -36,7 +36,7 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
             description = "Gives the named group an empty state, if neither a replica nor a backup is left.")
     private boolean empty;
 
-    @Option(names = "--yes", description = LifeOperations.YES)
+    @Option(names = "--yes", description = GroupLifecycleCommands.YES)
     private boolean yes;
 
     @Override
@@ -65,8 +65,8 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
 
     private void recoverOne(HostClient hosts, String group, PrintWriter out) {
         GroupRecovery plan = plan(hosts, group, out);
-        Confirmation.require("The other replicas are dropped for good.", "the group's name", group, yes);
-        recover(hosts, plan, new LastEvents(out, false), out);
+        ConfirmationPrompt.require("The other replicas are dropped for good.", "the group's name", group, yes);
+        recover(hosts, plan, new LastEventPrinter(out, false), out);
     }
 
     /**
@@ -74,18 +74,18 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
      * does not stop the others.
      */
     private boolean recoverAll(HostClient hosts, PrintWriter out) {
-        List<String> leaderless = RunningCluster.await(hosts.placement()).groups().stream()
+        List<String> leaderless = ClusterConnectionOptions.await(hosts.placement()).groups().stream()
                 .filter(group -> group.leader() == 0)
                 .map(PlacementStatus.Group::name)
                 .toList();
         List<GroupRecovery> plans = new ArrayList<>();
         leaderless.forEach(group -> attempt(group, out, () -> plans.add(plan(hosts, group, out))));
-        Confirmation.require(
+        ConfirmationPrompt.require(
                 "The other replicas of these groups are dropped for good.",
                 "their number",
                 String.valueOf(plans.size()),
                 yes || plans.isEmpty());
-        LastEvents events = new LastEvents(out, false);
+        LastEventPrinter events = new LastEventPrinter(out, false);
         int recovered = 0;
         for (GroupRecovery plan : plans) {
             recovered += attempt(plan.group(), out, () -> recover(hosts, plan, events, out)) ? 1 : 0;
@@ -103,27 +103,27 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
             step.run();
             return true;
         } catch (CommandFailedException e) {
-            out.println(GroupTable.visible(group + ": " + e.getMessage()));
+            out.println(GroupStatusFormatter.visible(group + ": " + e.getMessage()));
             return false;
         }
     }
 
     private static GroupRecovery plan(HostClient hosts, String group, PrintWriter out) {
-        GroupRecovery plan = RunningCluster.await(hosts.planRecovery(group));
+        GroupRecovery plan = ClusterConnectionOptions.await(hosts.planRecovery(group));
         out.println(plan.text());
         out.flush();
         return plan;
     }
 
-    private static void recover(HostClient hosts, GroupRecovery plan, LastEvents events, PrintWriter out) {
-        GroupRecovery done = RunningCluster.await(hosts.recover(plan.group(), events));
+    private static void recover(HostClient hosts, GroupRecovery plan, LastEventPrinter events, PrintWriter out) {
+        GroupRecovery done = ClusterConnectionOptions.await(hosts.recover(plan.group(), events));
         if (!done.equals(plan)) {
             out.println("the replicas have changed meanwhile: " + done.text());
         }
     }
 
     private void makeEmpty(HostClient hosts, String group) {
-        GroupSurvey survey = GroupSurvey.ask(hosts, group);
+        MergedGroupStatus survey = MergedGroupStatus.ask(hosts, group);
         List<Long> voters = survey.voters().getOrDefault(group, List.of());
         List<Long> left = Stream.concat(
                         survey.replicas(group).stream()
@@ -131,7 +131,7 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
                                         || (replica.status().state() == GroupStatus.State.STARTING
                                                 && voters.contains(
                                                         replica.host().id())))
-                                .map(GroupSurvey.Replica::host),
+                                .map(MergedGroupStatus.Replica::host),
                         survey.hosts().stream()
                                 .filter(host -> survey.answer(host) == null && voters.contains(host.id())))
                 .map(Member::id)
@@ -140,7 +140,7 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
             throw new CommandFailedException("--empty: the hosts " + left + " may still have the state of \"" + group
                     + "\". Recover it without this option, or remove them as lost");
         }
-        Confirmation.require(
+        ConfirmationPrompt.require(
                 "The group begins again with an empty state, and its stopped replicas are dropped for good.",
                 "the group's name",
                 group,
@@ -148,7 +148,7 @@ final class RecoverGroupCommand extends GroupOperations.Operation {
         try {
             hosts.restore(GroupRestore.empty(group).replacing());
         } catch (IOException e) {
-            throw new CommandFailedException(GroupTable.visible(String.valueOf(e.getMessage())));
+            throw new CommandFailedException(GroupStatusFormatter.visible(String.valueOf(e.getMessage())));
         }
     }
 }

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
         description = "Compares the members' states at one index, and names those that differ. Stops nobody.",
         exitCodeListHeading = "%nExit status:%n",
         exitCodeList = {"0:all members agree", "1:a member differs or cannot be compared", "2:wrong arguments"})
-final class VerifyCommand extends ClusterOperations.Operation {
+final class VerifyCommand extends MembershipCommands.Operation {
     @Option(
             names = "--timeout",
             paramLabel = "DURATION",
@@ -27,7 +27,7 @@ final class VerifyCommand extends ClusterOperations.Operation {
     private Duration timeout = Duration.ZERO;
 
     @Mixin
-    private GroupChoice groups;
+    private GroupFilterOption groups;
 
     @Override
     int run(ClusterClient client, PrintWriter out) throws IOException {
@@ -36,20 +36,20 @@ final class VerifyCommand extends ClusterOperations.Operation {
         }
         if (groups.appliesTo(client)) {
             return groups.forEach(cluster, out, (hosts, group) -> {
-                Verification result = RunningCluster.await(hosts.verify(group, timeout));
+                Verification result = ClusterConnectionOptions.await(hosts.verify(group, timeout));
                 // Print the digests only for groups with a problem. Otherwise, the output for hundreds of consistent
                 // groups would hide the one group whose replicas differ.
                 boolean brief = result.problems().isEmpty();
-                return report(result, brief, line -> out.println(group + ": " + GroupTable.visible(line)));
+                return report(result, brief, line -> out.println(group + ": " + GroupStatusFormatter.visible(line)));
             });
         }
-        return report(RunningCluster.await(client.verify(timeout)), false, out::println) ? 0 : 1;
+        return report(ClusterConnectionOptions.await(client.verify(timeout)), false, out::println) ? 0 : 1;
     }
 
     /** Prints the result of a verification and returns whether all members agree. */
     private static boolean report(Verification result, boolean brief, Consumer<String> out) {
         if (!brief) {
-            result.digests().forEach((id, digest) -> out.accept(ClusterTable.name(id) + "  " + digest));
+            result.digests().forEach((id, digest) -> out.accept(ClusterStatusFormatter.name(id) + "  " + digest));
         }
         if (!result.problems().isEmpty()) {
             result.problems().forEach(out);

@@ -9,7 +9,7 @@ import dev.coracle.wal.WalLocation;
 import dev.coracle.wal.WalRepair;
 import dev.coracle.wal.WalVerdict;
 import dev.coracle.wal.WalVerify;
-import dev.coracle.wal.shared.HostContents;
+import dev.coracle.wal.shared.ReadOnlySharedLog;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
         name = "wal",
         description = "Looks at the write-ahead logs of nodes of this project, of etcd and of its raftexample.",
         mixinStandardHelpOptions = true,
-        versionProvider = Version.class,
+        versionProvider = ManifestVersionProvider.class,
         synopsisSubcommandLabel = "COMMAND")
 public final class WalCommand implements Runnable {
     private final Disk disk = new FileDisk();
@@ -67,7 +67,7 @@ public final class WalCommand implements Runnable {
                             arity = "0..1",
                             description = "The snapshots; default: those of a data directory, none for a log.")
                     Path snapshots) {
-        return Work.run(spec, () -> {
+        return CommandAction.run(spec, () -> {
             if (isHost(directory)) {
                 throw new ParameterException(
                         spec.commandLine(),
@@ -81,7 +81,7 @@ public final class WalCommand implements Runnable {
                 log = found.get().log();
                 first = found.get().hasSnapshots() ? found.get().snapshots() : null;
             }
-            return WalDump.print(disk, log, first, System.out, text -> Work.note(spec, text))
+            return WalDump.print(disk, log, first, System.out, text -> CommandAction.note(spec, text))
                     .exitStatus();
         });
     }
@@ -132,7 +132,7 @@ public final class WalCommand implements Runnable {
                     boolean wipe,
             @Option(names = "--yes", description = "Does not ask; needed where nobody can answer.") boolean yes,
             @Option(names = "--force", description = "Also if the log is sound, or cannot be read.") boolean force) {
-        return Work.run(spec, () -> repairOrExplain(directory, wipe, yes, force));
+        return CommandAction.run(spec, () -> repairOrExplain(directory, wipe, yes, force));
     }
 
     private int repairOrExplain(Path directory, boolean wipe, boolean yes, boolean force)
@@ -150,7 +150,7 @@ public final class WalCommand implements Runnable {
             throw new CommandFailedException("nothing was changed: a node can start with this log, or it could not be"
                     + " read. Look at the lines above; --force moves it aside all the same");
         }
-        Confirmation.require(
+        ConfirmationPrompt.require(
                 "This node loses its identity and all its data (moved aside, not deleted).", directory, yes);
         return wipe(directory);
     }
@@ -162,7 +162,7 @@ public final class WalCommand implements Runnable {
                 throw new ParameterException(
                         spec.commandLine(), "SNAPDIR: " + directory + " is a host's directory, so leave it out");
             }
-            return HostCheck.verify(disk, directory);
+            return HostFileVerifier.verify(disk, directory);
         }
         WalVerify.Report report = WalVerify.verify(disk, directory, snapshots);
         Optional<String> damage = report.usable()
@@ -180,7 +180,7 @@ public final class WalCommand implements Runnable {
 
     private boolean isHost(Path directory) {
         try {
-            return HostContents.isIn(disk, directory);
+            return ReadOnlySharedLog.isIn(disk, directory);
         } catch (IOException e) {
             // Treat an unreadable directory as a standalone member's directory. Verifying it as such then reports the
             // read error.
@@ -222,7 +222,7 @@ public final class WalCommand implements Runnable {
 
     private int wipe(Path directory) throws IOException, StorageException {
         WalLocation location = isHost(directory)
-                ? HostContents.locate(directory)
+                ? ReadOnlySharedLog.locate(directory)
                 : WalLocation.find(disk, directory, null)
                         .orElseThrow(() -> new CommandFailedException("nothing was changed: the log is gone"));
         Path target = WalRepair.wipe(disk, location);

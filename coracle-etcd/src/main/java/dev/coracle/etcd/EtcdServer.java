@@ -2,15 +2,15 @@ package dev.coracle.etcd;
 
 import dev.coracle.Raft;
 import dev.coracle.TlsFiles;
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Limits;
-import dev.coracle.etcd.internal.call.Methods;
-import dev.coracle.etcd.internal.http.Gateway;
-import dev.coracle.etcd.internal.http.Probes;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
+import dev.coracle.etcd.internal.call.ServerResourceLimits;
+import dev.coracle.etcd.internal.http.HealthAndMetricsEndpoints;
+import dev.coracle.etcd.internal.http.JsonApiGateway;
 import dev.coracle.etcd.internal.port.ClientPorts;
 import dev.coracle.etcd.internal.port.ClientUrls;
-import dev.coracle.etcd.internal.service.Advertiser;
 import dev.coracle.etcd.internal.service.AuthService;
+import dev.coracle.etcd.internal.service.ClientUrlAdvertiser;
 import dev.coracle.etcd.internal.service.ClusterService;
 import dev.coracle.etcd.internal.service.ElectionService;
 import dev.coracle.etcd.internal.service.HealthService;
@@ -18,9 +18,9 @@ import dev.coracle.etcd.internal.service.KvService;
 import dev.coracle.etcd.internal.service.LeaseService;
 import dev.coracle.etcd.internal.service.LockService;
 import dev.coracle.etcd.internal.watch.WatchStream;
-import dev.coracle.node.transport.DaemonThreads;
+import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.store.Store;
-import dev.coracle.transport.grpc.internal.support.CallerThreads;
+import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.grpc.TlsServerCredentials;
@@ -67,7 +67,7 @@ public final class EtcdServer implements AutoCloseable {
         private @Nullable Supplier<String> metrics;
         private boolean allowMoveLeader;
         private Duration watchProgressNotifyInterval = Duration.ofSeconds(5);
-        private Limits limits = Limits.defaults();
+        private ServerResourceLimits limits = ServerResourceLimits.defaults();
         private Duration tick = Duration.ofSeconds(1);
         private Runnable beforeStep = () -> {};
 
@@ -149,7 +149,7 @@ public final class EtcdServer implements AutoCloseable {
         }
 
         /** Overrides the server's resource limits in tests. */
-        Builder limits(Limits value) {
+        Builder limits(ServerResourceLimits value) {
             limits = value;
             return this;
         }
@@ -184,7 +184,7 @@ public final class EtcdServer implements AutoCloseable {
                                 ? " must not have https without certificates; call tls(...)"
                                 : " must have one with https, since tls(...) encrypts no other"));
             }
-            return CallerThreads.open(() -> open(store));
+            return ClassLoaderLeakGuard.open(() -> open(store));
         }
 
         private EtcdServer open(Store store) throws IOException {
@@ -199,16 +199,17 @@ public final class EtcdServer implements AutoCloseable {
         }
     }
 
-    private final ExecutorService readers = DaemonThreads.pool("coracle-etcd-read", READER_THREADS);
-    private final Backend backend;
+    private final ExecutorService readers = DaemonThreadFactory.pool("coracle-etcd-read", READER_THREADS);
+    private final LocalStoreBackend backend;
     private final ClientPorts ports;
-    private final Methods methods;
+    private final GrpcMethodRegistry methods;
     private final List<URI> urls = new ArrayList<>();
 
-    private EtcdServer(Store store, Limits limits, Runnable beforeStep) {
-        backend = new Backend(store, readers);
+    private EtcdServer(Store store, ServerResourceLimits limits, Runnable beforeStep) {
+        backend = new LocalStoreBackend(store, readers);
         ports = new ClientPorts(limits);
-        methods = new Methods(limits, () -> backend.raft().leader().isPresent(), backend::isBehind, beforeStep);
+        methods = new GrpcMethodRegistry(
+                limits, () -> backend.raft().leader().isPresent(), backend::isBehind, beforeStep);
     }
 
     /**
@@ -228,9 +229,10 @@ public final class EtcdServer implements AutoCloseable {
 
     private void open(Builder settings) throws IOException {
         Raft<?, ?, ?> raft = backend.raft();
-        Advertiser advertiser = new Advertiser(backend);
+        ClientUrlAdvertiser advertiser = new ClientUrlAdvertiser(backend);
         addServices(settings, advertiser);
-        Gateway gateway = new Gateway(methods, new Probes(backend, settings.metrics), settings.limits, settings.tick);
+        JsonApiGateway gateway = new JsonApiGateway(
+                methods, new HealthAndMetricsEndpoints(backend, settings.metrics), settings.limits, settings.tick);
         for (URI url : settings.listenUrls) {
             ServerCredentials credentials = ClientUrls.isEncrypted(url)
                     ? Objects.requireNonNull(settings.tls)
@@ -250,13 +252,13 @@ public final class EtcdServer implements AutoCloseable {
         var unused = backend.ended()
                 .thenRunAsync(
                         this::close,
-                        task -> DaemonThreads.named("coracle-etcd-close")
+                        task -> DaemonThreadFactory.named("coracle-etcd-close")
                                 .newThread(task)
                                 .start());
     }
 
-    private void addServices(Builder settings, Advertiser advertiser) {
-        Limits limits = settings.limits;
+    private void addServices(Builder settings, ClientUrlAdvertiser advertiser) {
+        ServerResourceLimits limits = settings.limits;
         Duration progressInterval = settings.watchProgressNotifyInterval;
         methods.stream(
                 "etcdserverpb.Watch/Watch",
@@ -291,7 +293,7 @@ public final class EtcdServer implements AutoCloseable {
     @Override
     public synchronized void close() {
         backend.beginClosing();
-        CallerThreads.run(() -> ports.close(methods::stop));
+        ClassLoaderLeakGuard.run(() -> ports.close(methods::stop));
         readers.shutdown();
     }
 }

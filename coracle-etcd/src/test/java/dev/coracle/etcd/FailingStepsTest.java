@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.coracle.etcd.internal.call.Errors;
-import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.call.EtcdErrors;
+import dev.coracle.etcd.internal.call.ServerResourceLimits;
 import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,7 +30,7 @@ class FailingStepsTest extends Served {
     /** How many steps fail in a row. The later ones strike the attempts to end the call. */
     private static final List<Integer> BURSTS = List.of(1, 4);
 
-    private final Logger log = (Logger) LoggerFactory.getLogger(Errors.class);
+    private final Logger log = (Logger) LoggerFactory.getLogger(EtcdErrors.class);
     private final AtomicInteger steps = new AtomicInteger();
     private volatile int firstFailing;
     private volatile int lastFailing;
@@ -47,7 +47,7 @@ class FailingStepsTest extends Served {
     void startFaultyServer() throws IOException {
         log.setLevel(Level.OFF);
         faulty = EtcdServer.builder(Members.ANY_PORT)
-                .limits(new Limits(1, 1, 1, 1, 1 << 20))
+                .limits(new ServerResourceLimits(1, 1, 1, 1, 1 << 20))
                 .tick(Duration.ofMillis(5))
                 .beforeStep(() -> {
                     int step = steps.incrementAndGet();

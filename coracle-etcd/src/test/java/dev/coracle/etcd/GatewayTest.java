@@ -3,7 +3,7 @@ package dev.coracle.etcd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonObject;
-import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.call.ServerResourceLimits;
 import dev.coracle.testsupport.Await;
 import java.io.IOException;
 import java.net.Socket;
@@ -247,7 +247,7 @@ class GatewayTest extends Served {
 
     @Test
     void aResponseThatIsTooLargeAsJsonIsRefused() throws IOException {
-        serve(server -> server.limits(new Limits(10, 10, 1, 10, 100)));
+        serve(server -> server.limits(new ServerResourceLimits(10, 10, 1, 10, 100)));
         assertThat(http().post("/v3/maintenance/status", "{}").toString())
                 .startsWith("429 {\"code\":8,")
                 .contains("more than 200 bytes as JSON; ask for less. If the request was a write");
@@ -255,7 +255,7 @@ class GatewayTest extends Served {
 
     @Test
     void streamsShareTheirLimitWithGrpc() throws IOException {
-        serve(server -> server.limits(new Limits(10, 10, 1, 10, 1 << 20)));
+        serve(server -> server.limits(new ServerResourceLimits(10, 10, 1, 10, 1 << 20)));
         client.open(RawClient.WATCH).send(1, Fields.of(1, "k")).next();
         assertThat(http().post(WATCH, "{}").toString()).startsWith("429 {\"code\":8,");
     }

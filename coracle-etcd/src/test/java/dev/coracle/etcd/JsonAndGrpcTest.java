@@ -14,8 +14,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
-import dev.coracle.etcd.internal.json.JsonRequests;
-import dev.coracle.etcd.internal.json.Messages;
+import dev.coracle.etcd.internal.json.EtcdMessageSchemas;
+import dev.coracle.etcd.internal.json.JsonToProtobufTranslator;
 import dev.coracle.store.Store;
 import io.etcd.jetcd.api.CampaignRequest;
 import io.etcd.jetcd.api.LeaseGrantRequest;
@@ -175,7 +175,8 @@ class JsonAndGrpcTest {
     private static Message parse(CharSequence text) throws IOException {
         byte[] body = text.toString().getBytes(ISO_8859_1);
         return DynamicMessage.parseFrom(
-                TxnRequest.getDescriptor(), new JsonRequests(Messages.TXN, body, body.length).next());
+                TxnRequest.getDescriptor(),
+                new JsonToProtobufTranslator(EtcdMessageSchemas.TXN, body, body.length).next());
     }
 
     private Message message(Descriptor type, int depth) {

@@ -5,7 +5,7 @@ import static dev.coracle.etcd.RawClient.TOO_MANY;
 import static dev.coracle.etcd.RawClient.WATCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.call.ServerResourceLimits;
 import dev.coracle.store.Hold;
 import dev.coracle.testsupport.Await;
 import java.time.Duration;
@@ -25,7 +25,7 @@ class LimitsTest extends Served {
 
     @Test
     void aConnectionBeyondTheLimitIsClosedUntilAnotherEnds() throws Exception {
-        serve(settings -> settings.limits(new Limits(1, MANY, MANY, MANY, ROOMY)));
+        serve(settings -> settings.limits(new ServerResourceLimits(1, MANY, MANY, MANY, ROOMY)));
         put("k", "v");
         assertThat(readOnNewConnection()).startsWith("UNAVAILABLE");
         client.close();
@@ -40,7 +40,7 @@ class LimitsTest extends Served {
 
     @Test
     void aCallBeyondTheLimitIsRefusedUntilAnotherEnds() throws Exception {
-        serve(settings -> settings.limits(new Limits(MANY, 1, MANY, MANY, ROOMY)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, 1, MANY, MANY, ROOMY)));
         // Calls that are begun before the connection is up may overtake each other.
         put("k", "v");
         Hold hold = store.lock("held").acquire();
@@ -53,7 +53,7 @@ class LimitsTest extends Served {
 
     @Test
     void streamsAndWatchesBeyondTheLimitsAreRefusedUntilOthersEnd() throws Exception {
-        serve(settings -> settings.limits(new Limits(MANY, MANY, 1, 1, ROOMY)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, 1, 1, ROOMY)));
         Fields create = Fields.of(1, "k");
         RawClient.Exchange stream = client.open(WATCH).send(1, create);
         assertThat(stream.next().flag(4)).isFalse();
@@ -65,14 +65,14 @@ class LimitsTest extends Served {
 
     @Test
     void theUnreadRequestsOfAConnectionAreLimited() throws Exception {
-        serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, MANY, MANY, TIGHT)));
         assertThat(firstEnd(hoard(client, 5)).get()).isEqualTo(TOO_MANY);
         assertThat(put("k", MEGABYTE)).isPositive();
     }
 
     @Test
     void theUnreadRequestsOfAllConnectionsAreLimitedAndOthersAreServed() throws Exception {
-        serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, MANY, MANY, TIGHT)));
         try (RawClient first = new RawClient(server);
                 RawClient second = new RawClient(server);
                 RawClient third = new RawClient(server)) {
@@ -100,7 +100,7 @@ class LimitsTest extends Served {
     @Test
     void aStreamThatCannotTakeItsRefusalIsReset() throws Exception {
         int count = 8;
-        serve(settings -> settings.limits(new Limits(MANY, MANY, count, MANY, TIGHT)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, count, MANY, TIGHT)));
         long start = put("stalled", "");
         for (int i = 0; i < 100; i++) {
             put("stalled", "v".repeat(100_000));
@@ -118,7 +118,7 @@ class LimitsTest extends Served {
 
     @Test
     void servedRequestsNoLongerCount() throws Exception {
-        serve(settings -> settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, MANY, MANY, TIGHT)));
         RawClient.Exchange stream = client.open(WATCH);
         for (int i = 0; i < 10; i++) {
             client.call(RANGE, 1, "k", 99, MEGABYTE);
@@ -130,8 +130,8 @@ class LimitsTest extends Served {
     @Test
     void aClientThatDoesNotReadKeepsNobodyFromReading() throws Exception {
         // Without ticks nothing is ever reset.
-        serve(settings ->
-                settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)).tick(Duration.ofDays(1)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, MANY, MANY, TIGHT))
+                .tick(Duration.ofDays(1)));
         try (RawClient stalled = new RawClient(server)) {
             watches(stalled, "model", 40);
             for (int i = 0; i < 4; i++) {
@@ -152,8 +152,8 @@ class LimitsTest extends Served {
 
     @Test
     void watchesObserversAndReadsWaitForRoom() throws Exception {
-        serve(settings ->
-                settings.limits(new Limits(MANY, MANY, MANY, MANY, 2 << 20)).tick(Duration.ofDays(1)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, MANY, MANY, 2 << 20))
+                .tick(Duration.ofDays(1)));
         List<RawClient.Exchange> calls = new ArrayList<>(watches(client, "wide/1", 10));
         put("wide/1", MEGABYTE);
         for (int i = 0; i < 10; i++) {
@@ -166,8 +166,8 @@ class LimitsTest extends Served {
 
     @Test
     void aResponseThatIsNotTakenIsResetWhenAnotherNeedsItsRoom() throws Exception {
-        serve(settings ->
-                settings.limits(new Limits(MANY, MANY, MANY, MANY, TIGHT)).tick(Duration.ofMillis(50)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, MANY, MANY, TIGHT))
+                .tick(Duration.ofMillis(50)));
         for (int i = 0; i < 8; i++) {
             put("big/" + i, MEGABYTE);
         }
@@ -182,8 +182,8 @@ class LimitsTest extends Served {
 
     @Test
     void theResponseToAWriteIsDroppedIfItFindsNoRoom() throws Exception {
-        serve(settings ->
-                settings.limits(new Limits(MANY, MANY, MANY, MANY, 1 << 20)).tick(Duration.ofDays(1)));
+        serve(settings -> settings.limits(new ServerResourceLimits(MANY, MANY, MANY, MANY, 1 << 20))
+                .tick(Duration.ofDays(1)));
         for (int i = 0; i < 4; i++) {
             put("old/" + i, MEGABYTE);
         }

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.contracts.Mutations;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
 import dev.coracle.etcd.internal.wire.KvRequest;
-import dev.coracle.etcd.internal.wire.Parser;
-import dev.coracle.etcd.internal.wire.Parsers;
+import dev.coracle.etcd.internal.wire.RequestParser;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -18,7 +18,7 @@ class ParserFuzzTest extends Served {
     private static final long SEED = Long.getLong("coracle.seed", 1);
     private static final long MAX_ALLOCATED_BYTES = 256 << 10;
 
-    private record Sample(String method, Parser<?> parser, Fields request) {}
+    private record Sample(String method, RequestParser<?> parser, Fields request) {}
 
     private static List<Sample> samples() {
         Fields range = Fields.of(1, "a", 2, "b", 3, 5, 4, 1, 5, 2, 6, 3, 7, true, 8, true, 10, 1, 13, 9);
@@ -34,14 +34,17 @@ class ParserFuzzTest extends Served {
                 new Sample(RawClient.DELETE, KvRequest::parseDelete, delete),
                 new Sample(RawClient.TXN, KvRequest::parseTxn, txn),
                 new Sample(
-                        RawClient.COMPACT, Parsers.number("CompactionRequest", "revision"), Fields.of(1, 1, 2, true)),
-                new Sample(RawClient.GRANT, Parsers::grant, Fields.of(1, 600, 2, 7)),
-                new Sample("etcdserverpb.Lease/LeaseTimeToLive", Parsers::inspect, Fields.of(1, 7, 2, true)),
-                new Sample("v3electionpb.Election/Proclaim", Parsers::proclamation, leader),
-                new Sample("v3lockpb.Lock/Unlock", Parsers.bytes("UnlockRequest", "key"), Fields.of(1, "l/7")),
-                new Sample(RawClient.LOCK, Parsers::queueRequest, Fields.of(1, "l", 2, 7, 3, "value")),
-                new Sample(RawClient.WATCH, Parsers::watch, Fields.of(1, create)),
-                new Sample(RawClient.WATCH, Parsers::watch, Fields.of(2, Fields.of(1, 3))));
+                        RawClient.COMPACT,
+                        EtcdRequestParsers.number("CompactionRequest", "revision"),
+                        Fields.of(1, 1, 2, true)),
+                new Sample(RawClient.GRANT, EtcdRequestParsers::grant, Fields.of(1, 600, 2, 7)),
+                new Sample("etcdserverpb.Lease/LeaseTimeToLive", EtcdRequestParsers::inspect, Fields.of(1, 7, 2, true)),
+                new Sample("v3electionpb.Election/Proclaim", EtcdRequestParsers::proclamation, leader),
+                new Sample(
+                        "v3lockpb.Lock/Unlock", EtcdRequestParsers.bytes("UnlockRequest", "key"), Fields.of(1, "l/7")),
+                new Sample(RawClient.LOCK, EtcdRequestParsers::queueRequest, Fields.of(1, "l", 2, 7, 3, "value")),
+                new Sample(RawClient.WATCH, EtcdRequestParsers::watch, Fields.of(1, create)),
+                new Sample(RawClient.WATCH, EtcdRequestParsers::watch, Fields.of(2, Fields.of(1, 3))));
     }
 
     @Test

@@ -5,7 +5,7 @@ import static dev.coracle.etcd.RawClient.DELETE;
 import static dev.coracle.etcd.RawClient.WATCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.etcd.internal.call.Limits;
+import dev.coracle.etcd.internal.call.ServerResourceLimits;
 import dev.coracle.store.StoreLimits;
 import dev.coracle.testsupport.Await;
 import java.time.Duration;
@@ -146,7 +146,7 @@ class WatchTest extends Served {
 
     @Test
     void aRevisionTooLargeForAResponseEndsOnlyTheWatchesWithoutFragments() throws Exception {
-        serve(settings -> settings.limits(new Limits(10, 10, 10, 10, 2 << 20)));
+        serve(settings -> settings.limits(new ServerResourceLimits(10, 10, 10, 10, 2 << 20)));
         for (int i = 0; i < 3; i++) {
             put("huge/" + i, "v".repeat(1_000_000));
         }

@@ -7,7 +7,7 @@ import dev.coracle.effects.Topic;
 import java.time.Instant;
 
 /**
- * An {@code Effects} implementation that discards all events, messages and timers. {@link SnapshotCheck} can ignore
+ * An {@code Effects} implementation that discards all events, messages and timers. {@link SnapshotRoundTripCheck} can ignore
  * them, because they are not part of the snapshot that the state machine writes.
  */
 record DiscardedEffects<C>(EntryInfo entry) implements Effects<C> {

@@ -70,7 +70,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
     private final Codec<R> results;
     private final List<Raft<C, R, S>> members = new CopyOnWriteArrayList<>();
     private final TemporaryDirectory files = new TemporaryDirectory();
-    private final Calendar calendar = new Calendar();
+    private final AdjustableWallClock calendar = new AdjustableWallClock();
     private Consumer<? super RaftBuilder<C, R, S>> settings = builder -> {};
 
     /** The number of running test classes and methods that use the cluster. The cluster runs while this is positive. */
@@ -201,7 +201,7 @@ public final class RaftClusterExtension<C, R extends @Nullable Object, S extends
      * @throws IllegalArgumentException if no command changes the state
      */
     public void assertSnapshots(Function<? super S, ?> state, List<? extends C> script) {
-        new SnapshotCheck<C, R, S>(machines, commands, state, script).run();
+        new SnapshotRoundTripCheck<C, R, S>(machines, commands, state, script).run();
     }
 
     /** Waits until the member has applied all acknowledged commands, by running a linearizable read on it. */

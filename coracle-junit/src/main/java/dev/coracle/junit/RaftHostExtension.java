@@ -54,7 +54,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class RaftHostExtension
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback {
     private final List<RaftHost> hosts = new CopyOnWriteArrayList<>();
-    private final Calendar calendar = new Calendar();
+    private final AdjustableWallClock calendar = new AdjustableWallClock();
     private final Map<Long, Path> directories = new ConcurrentHashMap<>();
     private final TemporaryDirectory files = new TemporaryDirectory();
     private volatile Consumer<RaftHostBuilder> settings;
@@ -220,7 +220,7 @@ public final class RaftHostExtension
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> void assertSnapshots(
             String group, GroupType<C, R, S> type, Function<? super S, ?> state, List<? extends C> script) {
         Codec<C> commands = type.recipient(type.name()).commands();
-        new SnapshotCheck<C, R, S>(() -> type.newMachine(group), commands, state, script).run();
+        new SnapshotRoundTripCheck<C, R, S>(() -> type.newMachine(group), commands, state, script).run();
     }
 
     private RaftHost start(Path directory, Consumer<RaftHostBuilder> mode) throws Exception {

@@ -1,6 +1,6 @@
 package dev.coracle.metrics;
 
-import static dev.coracle.metrics.RecentHistory.name;
+import static dev.coracle.metrics.LoadAndEventHistory.name;
 
 import dev.coracle.Member;
 import dev.coracle.MemberReport;
@@ -12,14 +12,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Assesses the health of a cluster and of each member, from the reports that one member has collected. */
 final class ClusterHealth {
-    record Verdict(Severity severity, String headline, String detail, List<String> problems) {}
+    record Verdict(StatusSeverity severity, String headline, String detail, List<String> problems) {}
 
     /**
      * The condition of one member or group, as shown on the status page.
      *
      * @param works whether the member or group is able to do its work
      */
-    record Condition(Severity severity, String text, boolean works) {}
+    record Condition(StatusSeverity severity, String text, boolean works) {}
 
     private final List<MemberReport> reports;
     private final List<String> problems;
@@ -66,7 +66,7 @@ final class ClusterHealth {
             // This member reaches only a minority, so it cannot judge the cluster as a whole. List only the problems
             // that the reachable members report about themselves.
             return new Verdict(
-                    Severity.CRITICAL,
+                    StatusSeverity.CRITICAL,
                     "No majority in reach",
                     "This member reaches " + running + " of " + voters + " voters. Either the others are down and"
                             + " nothing can be written, or it is cut off from them.",
@@ -77,7 +77,7 @@ final class ClusterHealth {
         if (leader == null) {
             return critical("No leader", "Writes wait for an election.");
         }
-        if (condition(leader).severity() == Severity.CRITICAL) {
+        if (condition(leader).severity() == StatusSeverity.CRITICAL) {
             return critical(
                     leader.isRunning() ? "The leader is failing" : "The leader is out of reach",
                     "Writes may fail until " + name(leader.member()) + " recovers or another member leads.");
@@ -94,12 +94,12 @@ final class ClusterHealth {
         int spare = byLeader < 0 ? working - majority : Math.min(working - majority, byLeader);
         String survives = survives(spare);
         if (spare < voters - majority) {
-            return new Verdict(Severity.WARNING, "Degraded" + survives, detail, problems);
+            return new Verdict(StatusSeverity.WARNING, "Degraded" + survives, detail, problems);
         }
         return problems.isEmpty()
-                        && reports.stream().allMatch(report -> condition(report).severity() == Severity.OK)
-                ? new Verdict(Severity.OK, "Healthy" + survives, detail, problems)
-                : new Verdict(Severity.WARNING, "Needs attention" + survives, detail, problems);
+                        && reports.stream().allMatch(report -> condition(report).severity() == StatusSeverity.OK)
+                ? new Verdict(StatusSeverity.OK, "Healthy" + survives, detail, problems)
+                : new Verdict(StatusSeverity.WARNING, "Needs attention" + survives, detail, problems);
     }
 
     boolean reachesMajority() {
@@ -115,7 +115,7 @@ final class ClusterHealth {
     }
 
     private Verdict critical(String headline, String detail) {
-        return new Verdict(Severity.CRITICAL, headline, detail, problems);
+        return new Verdict(StatusSeverity.CRITICAL, headline, detail, problems);
     }
 
     private int countVoters(Predicate<MemberReport> test) {
@@ -139,29 +139,29 @@ final class ClusterHealth {
     Condition condition(MemberReport report) {
         if (isSilent(report)) {
             return new Condition(
-                    Severity.CRITICAL,
+                    StatusSeverity.CRITICAL,
                     !report.isRunning() ? "No answer" : ofHosts ? "Partly cut off" : "Cut off from the leader",
                     false);
         }
         if (!report.isAnswered()) {
-            return new Condition(Severity.WARNING, "Runs, but reports no status", true);
+            return new Condition(StatusSeverity.WARNING, "Runs, but reports no status", true);
         }
         // A hung member and a full disk are reported only as warning messages, so recognize them by their text.
         if (report.warnings().stream().anyMatch(Phrase.HANGS::isIn)) {
-            return new Condition(Severity.CRITICAL, "Hangs", false);
+            return new Condition(StatusSeverity.CRITICAL, "Hangs", false);
         }
         if (report.warnings().contains(Phrase.DISK_FULL.words())) {
-            return new Condition(Severity.CRITICAL, "Disk full", false);
+            return new Condition(StatusSeverity.CRITICAL, "Disk full", false);
         }
         if (leader == null || report.leader() != leader.member().id()) {
-            return new Condition(Severity.WARNING, ofHosts ? "Cannot change groups" : "Has no leader", false);
+            return new Condition(StatusSeverity.WARNING, ofHosts ? "Cannot change groups" : "Has no leader", false);
         }
         if (!report.unreadyReason().isEmpty()) {
-            return new Condition(Severity.WARNING, "Not ready: " + report.unreadyReason(), false);
+            return new Condition(StatusSeverity.WARNING, "Not ready: " + report.unreadyReason(), false);
         }
         return problemsOf(report).stream().allMatch(ClusterHealth::isGroupWarning)
-                ? new Condition(Severity.OK, "Healthy", true)
-                : new Condition(Severity.WARNING, "Needs attention", true);
+                ? new Condition(StatusSeverity.OK, "Healthy", true)
+                : new Condition(StatusSeverity.WARNING, "Needs attention", true);
     }
 
     /**

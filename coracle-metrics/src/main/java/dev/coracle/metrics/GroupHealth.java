@@ -160,16 +160,16 @@ final class GroupHealth {
      */
     ClusterHealth.Condition condition(boolean alone) {
         if (!exists()) {
-            return new ClusterHealth.Condition(Severity.WARNING, "Not created yet", false);
+            return new ClusterHealth.Condition(StatusSeverity.WARNING, "Not created yet", false);
         }
         String outage = outage();
         if (outage != null) {
-            return new ClusterHealth.Condition(Severity.CRITICAL, outage, false);
+            return new ClusterHealth.Condition(StatusSeverity.CRITICAL, outage, false);
         }
         String weakness = weakness(alone);
         return weakness == null
-                ? new ClusterHealth.Condition(Severity.OK, "Healthy", true)
-                : new ClusterHealth.Condition(Severity.WARNING, weakness, true);
+                ? new ClusterHealth.Condition(StatusSeverity.OK, "Healthy", true)
+                : new ClusterHealth.Condition(StatusSeverity.WARNING, weakness, true);
     }
 
     private @Nullable String weakness(boolean alone) {

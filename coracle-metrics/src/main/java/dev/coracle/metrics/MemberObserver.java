@@ -40,15 +40,15 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     private static final String NO_LEADER = "no leader is known";
 
     /** The Flight Recorder events, or null if the runtime lacks the {@code jdk.jfr} module. */
-    private final @Nullable FlightRecorder recorder =
-            ModuleLayer.boot().findModule("jdk.jfr").isPresent() ? new FlightRecorder() : null;
+    private final @Nullable JfrEventEmitter recorder =
+            ModuleLayer.boot().findModule("jdk.jfr").isPresent() ? new JfrEventEmitter() : null;
 
     /** The recent load and events, which {@link StatusPage} shows. */
-    final RecentHistory history = new RecentHistory();
+    final LoadAndEventHistory history = new LoadAndEventHistory();
 
-    final MemberEvents memberEvents = new MemberEvents(history);
+    final MemberEventRecorder memberEvents = new MemberEventRecorder(history);
 
-    private final List<WorkMeters> workMeters = new CopyOnWriteArrayList<>();
+    private final List<RaftOperationMeters> workMeters = new CopyOnWriteArrayList<>();
     private final List<PeerMeters> peerMeters = new CopyOnWriteArrayList<>();
 
     private final Map<Long, AtomicLong> sentSnapshots = new ConcurrentHashMap<>();
@@ -62,7 +62,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     private volatile boolean onHost;
 
     /** The cached assignment of replicas to hosts, as fetched from {@link #host}. Guarded by {@code this}. */
-    private @Nullable LatestPlacement placement;
+    private @Nullable ReplicaPlacementCache placement;
 
     private @Nullable RaftHost host;
 
@@ -80,10 +80,10 @@ public final class MemberObserver implements StorageObserver, RaftListener {
      * Returns the cache of the given host's replica placement. The status page and the meters share one cache, so that
      * each replica move is recorded as an event only once.
      */
-    synchronized LatestPlacement placementOf(RaftHost observed) {
+    synchronized ReplicaPlacementCache placementOf(RaftHost observed) {
         if (placement == null || !observed.equals(host)) {
             host = observed;
-            placement = new LatestPlacement(observed::placement, history, System::nanoTime);
+            placement = new ReplicaPlacementCache(observed::placement, history, System::nanoTime);
         }
         return placement;
     }
@@ -93,7 +93,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     }
 
     /** Starts passing the member's measurements to the given meters. */
-    synchronized void add(WorkMeters work, PeerMeters peers, Monitored member) {
+    synchronized void add(RaftOperationMeters work, PeerMeters peers, MonitoredMemberOrHost member) {
         workMeters.add(work);
         peerMeters.add(peers);
         peers.show(member.members().get());
@@ -132,11 +132,11 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onSync(long nanos, long bytes, long records) {
-        for (WorkMeters each : workMeters) {
+        for (RaftOperationMeters each : workMeters) {
             each.synced(nanos, bytes);
         }
         if (nanos >= SLOW_NANOS) {
-            history.happened(Severity.WARNING, "a sync of the log took " + nanos / 1_000_000 + " ms");
+            history.happened(StatusSeverity.WARNING, "a sync of the log took " + nanos / 1_000_000 + " ms");
         }
         if (nanos >= SLOW_NANOS && recorder != null) {
             recorder.slowSync(nanos, bytes);
@@ -146,7 +146,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     @Override
     public void onCommitted(long nanos) {
         history.committed(nanos);
-        for (WorkMeters each : workMeters) {
+        for (RaftOperationMeters each : workMeters) {
             each.committed(nanos);
         }
     }
@@ -154,7 +154,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     @Override
     public void onApplied(long nanos, int entries) {
         history.applied(entries);
-        for (WorkMeters each : workMeters) {
+        for (RaftOperationMeters each : workMeters) {
             each.applied(nanos);
         }
         if (nanos >= SLOW_NANOS && recorder != null && !onHost) {
@@ -166,7 +166,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     public void onGroupApplied(String group, long nanos, int entries) {
         if (nanos >= SLOW_NANOS) {
             observeHost();
-            history.happened(Severity.WARNING, group + " took " + nanos / 1_000_000 + " ms to apply commands");
+            history.happened(StatusSeverity.WARNING, group + " took " + nanos / 1_000_000 + " ms to apply commands");
             if (recorder != null) {
                 recorder.slowApply(group, nanos, entries);
             }
@@ -187,7 +187,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
 
     @Override
     public void onSnapshotWritten(long nanos, long bytes, boolean failed) {
-        for (WorkMeters each : workMeters) {
+        for (RaftOperationMeters each : workMeters) {
             each.snapshotWritten(nanos, failed);
         }
     }
@@ -197,7 +197,7 @@ public final class MemberObserver implements StorageObserver, RaftListener {
         long to = memberOf(peer);
         increment(failed ? unsentSnapshots : sentSnapshots, to);
         history.happened(
-                failed ? Severity.WARNING : Severity.INFO,
+                failed ? StatusSeverity.WARNING : StatusSeverity.INFO,
                 "a snapshot " + (failed ? "did not reach" : "was sent to") + " node " + Long.toUnsignedString(to));
     }
 
@@ -224,8 +224,8 @@ public final class MemberObserver implements StorageObserver, RaftListener {
     @Override
     public void onLeaderChanged(Optional<Member> leader) {
         if (!onHost) {
-            history.happened(
-                    leader.map(member -> RecentHistory.name(member) + LEADS).orElse(NO_LEADER));
+            history.happened(leader.map(member -> LoadAndEventHistory.name(member) + LEADS)
+                    .orElse(NO_LEADER));
         }
         if (recorder != null) {
             recorder.leaderChanged(leader);

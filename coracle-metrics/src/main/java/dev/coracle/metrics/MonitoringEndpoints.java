@@ -57,10 +57,10 @@ public final class MonitoringEndpoints {
      */
     public record Response(int status, String contentType, String body) {}
 
-    private final Monitored member;
+    private final MonitoredMemberOrHost member;
     private final Supplier<String> metrics;
     private final long maxLag;
-    private final LatestStatus status;
+    private final MemberStatusCache status;
 
     /**
      * Creates endpoints for a member, which is ready when {@link RaftStatus#isReady} is true.
@@ -80,7 +80,7 @@ public final class MonitoringEndpoints {
      * @throws IllegalArgumentException if {@code maxLag} is negative
      */
     public MonitoringEndpoints(Raft<?, ?, ?> raft, Supplier<String> metrics, long maxLag) {
-        this(Monitored.of(Objects.requireNonNull(raft, "raft")), metrics, maxLag);
+        this(MonitoredMemberOrHost.of(Objects.requireNonNull(raft, "raft")), metrics, maxLag);
     }
 
     /**
@@ -91,17 +91,17 @@ public final class MonitoringEndpoints {
      * @param metrics supplies all metrics in Prometheus' text format, version 0.0.4
      */
     public MonitoringEndpoints(RaftHost host, Supplier<String> metrics) {
-        this(Monitored.of(Objects.requireNonNull(host, "host")), metrics, Long.MAX_VALUE);
+        this(MonitoredMemberOrHost.of(Objects.requireNonNull(host, "host")), metrics, Long.MAX_VALUE);
     }
 
-    private MonitoringEndpoints(Monitored member, Supplier<String> metrics, long maxLag) {
+    private MonitoringEndpoints(MonitoredMemberOrHost member, Supplier<String> metrics, long maxLag) {
         if (maxLag < 0) {
             throw new IllegalArgumentException("maxLag: " + maxLag + " must not be negative");
         }
         this.member = member;
         this.metrics = Objects.requireNonNull(metrics, "metrics");
         this.maxLag = maxLag;
-        this.status = new LatestStatus(member);
+        this.status = new MemberStatusCache(member);
     }
 
     /**
@@ -136,7 +136,7 @@ public final class MonitoringEndpoints {
         if (now.leader() == 0 && !now.isReady()) {
             return text(503, "the member knows no leader");
         }
-        long lag = LatestStatus.lag(now);
+        long lag = MemberStatusCache.lag(now);
         if (lag > maxLag) {
             return text(503, "the member is " + lag + " entries behind, and ready from " + maxLag + " on");
         }

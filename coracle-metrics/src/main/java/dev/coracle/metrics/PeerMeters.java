@@ -24,7 +24,7 @@ final class PeerMeters {
     private record Link(Timer roundTrips, Counter failures) {}
 
     private final long id;
-    private final LatestStatus status;
+    private final MemberStatusCache status;
     private final MemberObserver observer;
     private final MeterRegistry registry;
     private final Tags tags;
@@ -35,7 +35,7 @@ final class PeerMeters {
     private final MultiGauge unsent;
     private final MultiGauge received;
 
-    PeerMeters(long id, LatestStatus status, MemberObserver observer, MeterRegistry registry, Tags tags) {
+    PeerMeters(long id, MemberStatusCache status, MemberObserver observer, MeterRegistry registry, Tags tags) {
         this.id = id;
         this.status = status;
         this.observer = observer;
@@ -105,7 +105,7 @@ final class PeerMeters {
     private Link newLink(long member) {
         Tags all = tags.and("member", Long.toUnsignedString(member));
         return new Link(
-                WorkMeters.timer(
+                RaftOperationMeters.timer(
                         "coracle.peer.round.trip",
                         "On the leader, from sending entries to a member's acknowledgement: the network and that member's sync.",
                         all,

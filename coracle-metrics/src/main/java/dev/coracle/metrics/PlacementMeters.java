@@ -30,7 +30,7 @@ final class PlacementMeters {
     private record Stage(PlacementStatus.Move move, long bytes) {}
 
     private final BooleanSupplier leads;
-    private final LatestPlacement placement;
+    private final ReplicaPlacementCache placement;
     private final LongSupplier nanoTime;
 
     // Guarded by this.
@@ -38,14 +38,14 @@ final class PlacementMeters {
     private long sampledNanos;
     private Map<Stage, Long> reachedNanos = Map.of();
 
-    PlacementMeters(BooleanSupplier leads, LatestPlacement placement, LongSupplier nanoTime) {
+    PlacementMeters(BooleanSupplier leads, ReplicaPlacementCache placement, LongSupplier nanoTime) {
         this.leads = leads;
         this.placement = placement;
         this.nanoTime = nanoTime;
         sampledNanos = nanoTime.getAsLong() - FRESH_NANOS;
     }
 
-    void bindTo(MeterRegistry registry, Tags tags, Registrations registrations) {
+    void bindTo(MeterRegistry registry, Tags tags, RegisteredMeters registrations) {
         List.of(
                         gauge(
                                 "coracle.placement.moving",
@@ -85,7 +85,8 @@ final class PlacementMeters {
             if (leads.getAsBoolean()) {
                 // Wait briefly for a fresh placement status. If none arrives in time, use the status that the previous
                 // scrape requested. That is always the case while a host is unresponsive.
-                LatestStatus.await(placement.refresh(LatestStatus.PATIENCE_NANOS), LatestStatus.PATIENCE_NANOS);
+                MemberStatusCache.await(
+                        placement.refresh(MemberStatusCache.PATIENCE_NANOS), MemberStatusCache.PATIENCE_NANOS);
                 sample = placement.get();
             }
             sampledNanos = nanoTime.getAsLong();

@@ -32,12 +32,12 @@ import java.util.function.ToDoubleFunction;
  * }</pre>
  */
 public final class RaftMetrics implements MeterBinder, AutoCloseable {
-    private final Monitored member;
+    private final MonitoredMemberOrHost member;
     private final Consumer<MeterRegistry> groupMeters;
     private final MemberObserver observer;
     private final Tags tags;
-    private final LatestStatus status;
-    private final Registrations registrations = new Registrations();
+    private final MemberStatusCache status;
+    private final RegisteredMeters registrations = new RegisteredMeters();
 
     /**
      * Creates metrics without tags, for a process with one member.
@@ -55,14 +55,14 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
      * @param tags the tags for all meters; all members must use the same tag keys
      */
     public RaftMetrics(Raft<?, ?, ?> raft, MemberObserver observer, Iterable<Tag> tags) {
-        this.member = Monitored.of(raft);
+        this.member = MonitoredMemberOrHost.of(raft);
         this.observer = observer;
         this.tags = Tags.of(tags);
-        this.status = new LatestStatus(member);
+        this.status = new MemberStatusCache(member);
         this.groupMeters = registry -> {
             bindGroup(raft, registry);
             bindBackupAge(raft.dialect() == Dialect.NATIVE, raft::lastBackup, registry);
-            EffectMeters.bind(raft, registry, this.tags, registrations);
+            OutboxAndTimerMeters.bind(raft, registry, this.tags, registrations);
         };
     }
 
@@ -86,17 +86,17 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
      *     tag
      */
     public RaftMetrics(RaftHost host, MemberObserver observer, Iterable<Tag> tags) {
-        this.member = Monitored.of(host);
+        this.member = MonitoredMemberOrHost.of(host);
         this.observer = observer;
         this.tags = Tags.of(tags);
-        this.status = new LatestStatus(member);
-        TypeMeters types = new TypeMeters(host, this.tags);
+        this.status = new MemberStatusCache(member);
+        GroupTypeMeters types = new GroupTypeMeters(host, this.tags);
         this.groupMeters = registry -> {
             types.bindTo(registry, registrations);
             bindBackupAge(true, host::lastBackup, registry);
             new PlacementMeters(() -> leadsHosts(host), observer.placementOf(host), System::nanoTime)
                     .bindTo(registry, this.tags, registrations);
-            EffectMeters.bind(host, registry, this.tags, registrations);
+            OutboxAndTimerMeters.bind(host, registry, this.tags, registrations);
         };
         observer.observeHost();
     }
@@ -131,13 +131,13 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
         bindVersions(registry);
 
         PeerMeters peers = new PeerMeters(member.id().getAsLong(), status, observer, registry, tags);
-        observer.add(new WorkMeters(registry, tags), peers, member);
+        observer.add(new RaftOperationMeters(registry, tags), peers, member);
         registrations.add(() -> observer.remove(peers));
     }
 
     /** Registers the meters that exist only for a standalone member, and not for a host. */
     private void bindGroup(Raft<?, ?, ?> raft, MeterRegistry registry) {
-        for (GroupMeter meter : GroupMeter.ALL) {
+        for (GroupMeterDefinition meter : GroupMeterDefinition.ALL) {
             if (meter.isCounter()) {
                 counter(meter.name(), meter.description(), meter.value(), registry);
             } else {
@@ -276,7 +276,7 @@ public final class RaftMetrics implements MeterBinder, AutoCloseable {
             String name, String description, ToDoubleFunction<RaftStatus> value, MeterRegistry registry, Tag... more) {
         // Micrometer holds only a weak reference to a meter's source object. Capture the status cache in the lambda, so
         // that it is not garbage collected.
-        LatestStatus held = status;
+        MemberStatusCache held = status;
         registrations.add(
                 registry,
                 FunctionCounter.builder(name, held, latest -> {

@@ -77,11 +77,11 @@ public final class StatusPage {
         CompletableFuture<?> start(String action, long id);
     }
 
-    private final Monitored member;
+    private final MonitoredMemberOrHost member;
     private final Actions actions;
     private final @Nullable RaftHost host;
     private final MemberObserver observer;
-    private final @Nullable PageSection store;
+    private final @Nullable StatusPageSection store;
     private final boolean readOnly;
 
     /**
@@ -102,21 +102,21 @@ public final class StatusPage {
         this(host, observer, null);
     }
 
-    StatusPage(RaftHost host, MemberObserver observer, @Nullable PageSection store) {
-        this(Monitored.of(host), (action, id) -> act(host, action, id), host, observer, store, false);
+    StatusPage(RaftHost host, MemberObserver observer, @Nullable StatusPageSection store) {
+        this(MonitoredMemberOrHost.of(host), (action, id) -> act(host, action, id), host, observer, store, false);
         observer.observeHost();
     }
 
-    StatusPage(Raft<?, ?, ?> raft, MemberObserver observer, @Nullable PageSection store, boolean readOnly) {
-        this(Monitored.of(raft), (action, id) -> act(raft, action, id), null, observer, store, readOnly);
+    StatusPage(Raft<?, ?, ?> raft, MemberObserver observer, @Nullable StatusPageSection store, boolean readOnly) {
+        this(MonitoredMemberOrHost.of(raft), (action, id) -> act(raft, action, id), null, observer, store, readOnly);
     }
 
     private StatusPage(
-            Monitored member,
+            MonitoredMemberOrHost member,
             Actions actions,
             @Nullable RaftHost host,
             MemberObserver observer,
-            @Nullable PageSection store,
+            @Nullable StatusPageSection store,
             boolean readOnly) {
         this.member = member;
         this.actions = actions;
@@ -184,7 +184,7 @@ public final class StatusPage {
                 .thenApply(status -> status.groups().stream()
                         .filter(group -> group.name().equals(name))
                         .findFirst()
-                        .map(group -> new Response(200, JSON, GroupsJson.group(group)))
+                        .map(group -> new Response(200, JSON, GroupStatusJson.group(group)))
                         .orElseGet(() -> text(
                                 404,
                                 host.groups().containsKey(name)
@@ -194,7 +194,7 @@ public final class StatusPage {
 
     private CompletableFuture<Response> data() {
         long changesBefore = observer.memberEvents.changes();
-        CompletableFuture<Optional<HostsHealth>> groups = host == null
+        CompletableFuture<Optional<HostClusterHealth>> groups = host == null
                 ? CompletableFuture.completedFuture(Optional.empty())
                 : survey(host).thenApply(Optional::of);
         return member.reports()
@@ -206,8 +206,8 @@ public final class StatusPage {
                 .exceptionally(StatusPage::failed);
     }
 
-    private CompletableFuture<HostsHealth> survey(RaftHost own) {
-        LatestPlacement placement = observer.placementOf(own);
+    private CompletableFuture<HostClusterHealth> survey(RaftHost own) {
+        ReplicaPlacementCache placement = observer.placementOf(own);
         Set<String> names = new HashSet<>(own.groups().keySet());
         return own.statusOfAll().thenCombine(placement.refresh(PLACEMENT_NANOS), (all, inTime) -> {
             // Leave out groups that were created or deleted while the statuses were being collected, because no replica
@@ -217,16 +217,16 @@ public final class StatusPage {
                     .filter(each -> each.id() == own.id())
                     .findFirst()
                     .orElseGet(() -> new HostStatus(own.id(), own.members(), List.of()));
-            return new HostsHealth(names, status, all, placement.get());
+            return new HostClusterHealth(names, status, all, placement.get());
         });
     }
 
-    private Response data(List<MemberReport> reports, @Nullable HostsHealth hosts) {
+    private Response data(List<MemberReport> reports, @Nullable HostClusterHealth hosts) {
         String figures = store == null ? "null" : store.summary();
         return new Response(
                 200,
                 JSON,
-                ClusterJson.of(
+                ClusterStatusJson.of(
                         member.clusterName().get(),
                         member.id().getAsLong(),
                         readOnly,

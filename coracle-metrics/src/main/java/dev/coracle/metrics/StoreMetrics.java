@@ -28,7 +28,7 @@ import java.util.function.ToLongFunction;
 public final class StoreMetrics implements MeterBinder, AutoCloseable {
     private final Store store;
     private final Tags tags;
-    private final Registrations registrations = new Registrations();
+    private final RegisteredMeters registrations = new RegisteredMeters();
 
     /** Creates metrics without tags, for a process with one store. */
     public StoreMetrics(Store store) {

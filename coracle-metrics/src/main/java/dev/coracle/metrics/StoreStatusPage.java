@@ -38,7 +38,7 @@ public final class StoreStatusPage {
         Raft<?, ?, ?> member = store.member()
                 .orElseThrow(() -> new IllegalArgumentException(
                         "store: it has connected to members, and only a member has a status page"));
-        return new StatusPage(member, observer, new StoreSection(store, observer.history), false);
+        return new StatusPage(member, observer, new StoreStatusPageSection(store, observer.history), false);
     }
 
     /**
@@ -47,6 +47,6 @@ public final class StoreStatusPage {
      * @param observer the observer that was passed to the host's builder
      */
     public static StatusPage of(Store store, RaftHost host, MemberObserver observer) {
-        return new StatusPage(host, observer, new StoreSection(store, observer.history));
+        return new StatusPage(host, observer, new StoreStatusPageSection(store, observer.history));
     }
 }

@@ -37,7 +37,7 @@ class ClusterHealthTest {
             leaderless leaderless  | CRITICAL | No leader
             ok dead dead learner   | CRITICAL | No majority in reach
             """)
-    void theVerdictFollowsTheMembers(String members, Severity severity, String headline) {
+    void theVerdictFollowsTheMembers(String members, StatusSeverity severity, String headline) {
         ClusterHealth.Verdict verdict = new ClusterHealth(reports(members)).verdict();
         assertThat(verdict.headline()).isEqualTo(headline);
         assertThat(verdict.severity()).isEqualTo(severity);
@@ -51,43 +51,43 @@ class ClusterHealthTest {
 
     @Test
     void anOutageIsRecordedOnceAndOutlastsWarnings() {
-        RecentHistory history = new RecentHistory();
-        MemberEvents memberEvents = new MemberEvents(history);
+        LoadAndEventHistory history = new LoadAndEventHistory();
+        MemberEventRecorder memberEvents = new MemberEventRecorder(history);
         memberEvents.reported(reports("ok ok dead"), memberEvents.changes());
         memberEvents.observed(3, true);
         long beforeReturn = memberEvents.changes();
         memberEvents.observed(3, false);
         memberEvents.reported(reports("ok ok dead"), beforeReturn);
         for (int i = 0; i < 100; i++) {
-            history.happened(i % 2 == 0 ? Severity.WARNING : Severity.INFO, "slow");
+            history.happened(i % 2 == 0 ? StatusSeverity.WARNING : StatusSeverity.INFO, "slow");
         }
         assertThat(history.events())
                 .hasSize(50)
-                .extracting(RecentHistory.Event::text)
+                .extracting(LoadAndEventHistory.Event::text)
                 .endsWith("slow", "node 3 is back", "node 3 stopped answering");
     }
 
     @Test
     void onlyChangesOfMembersAreEvents() {
-        RecentHistory history = new RecentHistory();
-        MemberEvents events = new MemberEvents(history);
+        LoadAndEventHistory history = new LoadAndEventHistory();
+        MemberEventRecorder events = new MemberEventRecorder(history);
         events.membersChanged(List.of(Member.voter(7, "replayed:1")));
         events.begin(List.of(Member.voter(1, "a:1")));
         events.membersChanged(List.of(Member.voter(1, "a:1"), new Member(2, "b:1", Member.Role.LEARNER)));
         events.membersChanged(List.of(new Member(1, "a:1", Member.Role.LEADER)));
         assertThat(history.events())
-                .extracting(RecentHistory.Event::text)
+                .extracting(LoadAndEventHistory.Event::text)
                 .containsExactly("node 2 is not a member", "node 2 is a learner at b:1");
     }
 
     @Test
     void thePageGetsTheProgressOfTransfers() {
-        assertThat(ClusterJson.of(
+        assertThat(ClusterStatusJson.of(
                         "default",
                         2,
                         false,
                         List.of(report(1, "sends"), report(2, "ok")),
-                        new RecentHistory(),
+                        new LoadAndEventHistory(),
                         "null",
                         null))
                 .contains("\"transfers\":[{\"receiver\":\"2\",\"sentBytes\":30,\"totalBytes\":80}]");

@@ -19,17 +19,17 @@ class PlacementMetersTest {
     private CompletableFuture<PlacementStatus> answer;
     private long nanos;
     private int questions;
-    private final LatestPlacement placement = new LatestPlacement(
+    private final ReplicaPlacementCache placement = new ReplicaPlacementCache(
             () -> {
                 questions++;
                 return answer;
             },
-            new RecentHistory(),
+            new LoadAndEventHistory(),
             () -> nanos);
 
     @Test
     void aMoveStallsWithoutProgressAndItsTargetIsNoCopyYet() {
-        new PlacementMeters(() -> true, placement, () -> nanos).bindTo(registry, Tags.empty(), new Registrations());
+        new PlacementMeters(() -> true, placement, () -> nanos).bindTo(registry, Tags.empty(), new RegisteredMeters());
         assertThat(stalledAMinuteLater(10, "")).isZero();
         assertThat(stalledAMinuteLater(20, "")).isZero();
         assertThat(stalledAMinuteLater(20, "")).isOne();

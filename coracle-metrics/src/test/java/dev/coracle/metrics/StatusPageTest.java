@@ -67,7 +67,7 @@ class StatusPageTest {
         assertThat(data.path("members").get(0).path("role").asText()).isEqualTo("leader");
         assertThat(data.path("members").get(0).path("applied").asLong()).isPositive();
         assertThat(data.path("problems")).isEmpty();
-        assertThat(data.path("entriesPerSecond")).hasSize(RecentHistory.SECONDS);
+        assertThat(data.path("entriesPerSecond")).hasSize(LoadAndEventHistory.SECONDS);
         assertThat(data.path("events").toString()).contains("node 1 leads");
         members.get(1).close();
         assertThat(data().path("problems").toString()).contains("node 2 does not answer");

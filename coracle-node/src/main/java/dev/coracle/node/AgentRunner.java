@@ -1,8 +1,8 @@
 package dev.coracle.node;
 
-import dev.coracle.node.internal.apply.Applier;
-import dev.coracle.node.internal.base.ApplicationAgent;
-import dev.coracle.node.internal.loop.Loop;
+import dev.coracle.node.internal.apply.StateMachineApplier;
+import dev.coracle.node.internal.base.ApplicationCodeWorker;
+import dev.coracle.node.internal.loop.RaftEventLoop;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -129,7 +129,7 @@ public final class AgentRunner implements AutoCloseable {
         AgentRunner runner = new AgentRunner(name, agent, clock, maxSleepNanos, onError);
         agent.onWork(runner::wake);
         agent.onHelp(runner::help);
-        if (agent instanceof Applier applier) {
+        if (agent instanceof StateMachineApplier applier) {
             applier.onRealThread();
         }
         runner.thread.start();
@@ -146,7 +146,8 @@ public final class AgentRunner implements AutoCloseable {
         List<AgentRunner> runners = new ArrayList<>();
         long loopNanos = Math.max(1, config.tickNanos() / 2);
         for (Agent agent : node.agents()) {
-            long maxSleepNanos = agent instanceof Loop ? loopNanos : Math.min(IDLE_FACTOR * loopNanos, MAX_IDLE_NANOS);
+            long maxSleepNanos =
+                    agent instanceof RaftEventLoop ? loopNanos : Math.min(IDLE_FACTOR * loopNanos, MAX_IDLE_NANOS);
             String name = "coracle-" + Long.toUnsignedString(node.id()) + "-" + agent.name();
             runners.add(start(name, agent, clock, maxSleepNanos, onError));
         }
@@ -156,7 +157,7 @@ public final class AgentRunner implements AutoCloseable {
             // A worker may have queued work for another worker whose thread had already ended. Run each worker once
             // more to finish that work.
             for (Agent agent : node.agents()) {
-                if (!(agent instanceof ApplicationAgent application && application.isAbandoned())) {
+                if (!(agent instanceof ApplicationCodeWorker application && application.isAbandoned())) {
                     agent.doWork(clock.nanoTime());
                 }
             }
@@ -311,7 +312,7 @@ public final class AgentRunner implements AutoCloseable {
         while (!within && thread.isAlive()) {
             try {
                 thread.join(CLOSE_TIMEOUT_MILLIS);
-                if (thread.isAlive() && agent instanceof ApplicationAgent application) {
+                if (thread.isAlive() && agent instanceof ApplicationCodeWorker application) {
                     application.abandon();
                     LOGGER.warn(
                             "closing does not wait any longer for thread {}, which is at {}",

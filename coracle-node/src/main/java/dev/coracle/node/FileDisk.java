@@ -69,8 +69,8 @@ public final class FileDisk implements Disk {
     public List<String> list(Path directory) throws IOException {
         try (DirectoryStream<Path> children = Files.newDirectoryStream(directory)) {
             List<String> names = names(children);
-            if (WindowsFiles.isWindows(directory)) {
-                names.removeIf(WindowsFiles::isDeleted);
+            if (WindowsFileOperations.isWindows(directory)) {
+                names.removeIf(WindowsFileOperations::isDeleted);
             }
             return names;
         }
@@ -145,7 +145,8 @@ public final class FileDisk implements Disk {
             }
             FileChannel channel = FileChannel.open(path, options(mode), ownerOnly(path, "rw-------"));
             try {
-                return new OpenFile(channel, inode(path), WindowsFiles.isWindows(path) ? WINDOWS_LOCK_START : 0);
+                return new OpenFile(
+                        channel, inode(path), WindowsFileOperations.isWindows(path) ? WINDOWS_LOCK_START : 0);
             } catch (IOException e) {
                 channel.close();
                 throw e;
@@ -155,8 +156,8 @@ public final class FileDisk implements Disk {
 
     @Override
     public void rename(Path from, Path to) throws IOException {
-        if (WindowsFiles.isWindows(from)) {
-            WindowsFiles.retry(() -> renameOnWindows(from, to));
+        if (WindowsFileOperations.isWindows(from)) {
+            WindowsFileOperations.retry(() -> renameOnWindows(from, to));
         } else {
             Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
         }
@@ -169,7 +170,7 @@ public final class FileDisk implements Disk {
             if (replaced.isEmpty()) {
                 Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
             } else {
-                WindowsFiles.replaceOpen(from, to);
+                WindowsFileOperations.replaceOpen(from, to);
             }
             replaced.forEach(OpenFile::forgetName);
             for (OpenFile file : moved) {
@@ -189,7 +190,7 @@ public final class FileDisk implements Disk {
 
     @Override
     public boolean isSameVolume(Path one, Path other) throws IOException {
-        if (WindowsFiles.isWindows(one)) {
+        if (WindowsFileOperations.isWindows(one)) {
             return Objects.equals(one.toRealPath().getRoot(), other.toRealPath().getRoot());
         }
         try {
@@ -208,8 +209,8 @@ public final class FileDisk implements Disk {
 
     @Override
     public void delete(Path path) throws IOException {
-        if (WindowsFiles.isWindows(path)) {
-            WindowsFiles.retry(() -> deleteOnWindows(path));
+        if (WindowsFileOperations.isWindows(path)) {
+            WindowsFileOperations.retry(() -> deleteOnWindows(path));
         } else {
             Files.delete(path);
         }
@@ -218,14 +219,14 @@ public final class FileDisk implements Disk {
     private static void deleteOnWindows(Path path) throws IOException {
         synchronized (OPEN_FILES) {
             List<OpenFile> deleted = openFilesAt(path);
-            WindowsFiles.delete(path);
+            WindowsFileOperations.delete(path);
             deleted.forEach(OpenFile::forgetName);
         }
     }
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        if (WindowsFiles.isWindows(directory)) {
+        if (WindowsFileOperations.isWindows(directory)) {
             // Java cannot open, and so cannot sync, a directory on Windows. Just check that the directory exists.
             attributes(directory);
             return;

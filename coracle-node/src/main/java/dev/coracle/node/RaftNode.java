@@ -1,29 +1,29 @@
 package dev.coracle.node;
 
-import dev.coracle.node.internal.apply.Applier;
+import dev.coracle.node.internal.apply.StateMachineApplier;
+import dev.coracle.node.internal.base.AbstractNodeWorker;
 import dev.coracle.node.internal.base.CoreEventForwarder;
-import dev.coracle.node.internal.base.Failures;
-import dev.coracle.node.internal.base.Lifecycle;
-import dev.coracle.node.internal.base.NodeAgent;
+import dev.coracle.node.internal.base.NodeLifecycle;
+import dev.coracle.node.internal.base.NodeMemoryQuotas;
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.base.Queues;
-import dev.coracle.node.internal.base.Shares;
-import dev.coracle.node.internal.loop.Loop;
-import dev.coracle.node.internal.message.Inbox;
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.base.RequestFailureFactory;
+import dev.coracle.node.internal.base.SingleConsumerQueues;
+import dev.coracle.node.internal.loop.RaftEventLoop;
+import dev.coracle.node.internal.message.IncomingMessageQueue;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.request.RequestQueue;
 import dev.coracle.node.internal.snapshot.SnapshotCleanup;
 import dev.coracle.node.internal.snapshot.SnapshotWriter;
 import dev.coracle.node.internal.storage.EntryReader;
-import dev.coracle.node.internal.storage.Recovery;
+import dev.coracle.node.internal.storage.StartupLogRecovery;
 import dev.coracle.node.internal.storage.StorageWriter;
 import dev.coracle.node.internal.storage.StoredLog;
-import dev.coracle.node.internal.work.ApplyWork;
-import dev.coracle.node.internal.work.Channels;
-import dev.coracle.node.internal.work.FetchWork;
-import dev.coracle.node.internal.work.SnapshotWork;
-import dev.coracle.node.internal.work.WriteWork;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.internal.work.LogReadTask;
+import dev.coracle.node.internal.work.LogWriteTask;
+import dev.coracle.node.internal.work.SnapshotWriterTask;
+import dev.coracle.node.internal.work.StateMachineTask;
+import dev.coracle.node.internal.work.WorkerQueues;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfChange;
 import dev.coracle.raft.ConfChangeCodec;
@@ -59,18 +59,18 @@ public final class RaftNode implements AutoCloseable {
     private final NodeSettings settings;
     private final ConfChangeCodec codec;
     private final boolean supportsConfChangeV2;
-    private final Lifecycle lifecycle;
-    private final Shares shares;
+    private final NodeLifecycle lifecycle;
+    private final NodeMemoryQuotas shares;
     private final RequestQueue requests;
-    private final Inbox inbox;
-    private final Loop loop;
+    private final IncomingMessageQueue inbox;
+    private final RaftEventLoop loop;
     private final StorageWriter storageWriter;
-    private final Applier applier;
+    private final StateMachineApplier applier;
     private final SnapshotWriter snapshotWriter;
     private final EntryReader entryReader;
     private final Agent housekeeping;
 
-    private final Burst.Flush runLoop = new Burst.Flush() {
+    private final FlushBatcher.Flush runLoop = new FlushBatcher.Flush() {
         @Override
         public void flush() {
             wakeLoop();
@@ -106,15 +106,15 @@ public final class RaftNode implements AutoCloseable {
         }
         this.codec = codec;
         supportsConfChangeV2 = transport.takesNewerChanges();
-        lifecycle = new Lifecycle(settings.id, settings.groupName);
-        shares = new Shares(settings, this::wakeLoop);
+        lifecycle = new NodeLifecycle(settings.id, settings.groupName);
+        shares = new NodeMemoryQuotas(settings, this::wakeLoop);
         requests = new RequestQueue(settings.requestCapacity, settings.maxPendingBytes, shares.requests, lifecycle);
-        inbox = new Inbox(settings, shares.incoming, lifecycle);
+        inbox = new IncomingMessageQueue(settings, shares.incoming, lifecycle);
 
-        var fetches = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
-        var fetched = new SpscAtomicArrayQueue<FetchWork>(StoredLog.FETCH_CAPACITY);
+        var fetches = new SpscAtomicArrayQueue<LogReadTask>(StoredLog.FETCH_CAPACITY);
+        var fetched = new SpscAtomicArrayQueue<LogReadTask>(StoredLog.FETCH_CAPACITY);
         entryReader = new EntryReader(settings, log, fetches, fetched, lifecycle, this::wakeLoop);
-        StoredLog stored = Recovery.recover(settings, log, fetches, entryReader::wake, shares, lifecycle);
+        StoredLog stored = StartupLogRecovery.recover(settings, log, fetches, entryReader::wake, shares, lifecycle);
         SnapshotCleanup cleanup = new SnapshotCleanup(settings);
         try {
             cleanup.recover(snapshots, settings.group, stored);
@@ -126,19 +126,19 @@ public final class RaftNode implements AutoCloseable {
             core.bootstrap(settings.bootstrap);
         }
 
-        Queue<WriteWork> writes = Queues.ofWork();
-        Queue<WriteWork> written = Queues.ofWork();
-        Queue<ApplyWork> work = Queues.ofWork();
-        Queue<ApplyWork> done = Queues.ofWork();
-        var snapshotWork = new SpscAtomicArrayQueue<SnapshotWork>(8);
-        var snapshotResults = new SpscAtomicArrayQueue<SnapshotWork.Result>(4);
+        Queue<LogWriteTask> writes = SingleConsumerQueues.ofWork();
+        Queue<LogWriteTask> written = SingleConsumerQueues.ofWork();
+        Queue<StateMachineTask> work = SingleConsumerQueues.ofWork();
+        Queue<StateMachineTask> done = SingleConsumerQueues.ofWork();
+        var snapshotWork = new SpscAtomicArrayQueue<SnapshotWriterTask>(8);
+        var snapshotResults = new SpscAtomicArrayQueue<SnapshotWriterTask.Result>(4);
         AtomicLong releasableIndex = new AtomicLong();
         storageWriter = new StorageWriter(settings, log, writes, written, releasableIndex, lifecycle, this::helpLoop);
-        applier = new Applier(
+        applier = new StateMachineApplier(
                 settings, stateMachine, snapshots, work, done, lifecycle, this::onApplierDone, RestoreException::new);
         snapshotWriter =
                 new SnapshotWriter(settings, snapshots, snapshotWork, snapshotResults, lifecycle, this::wakeLoop);
-        Channels channels = new Channels(
+        WorkerQueues channels = new WorkerQueues(
                 writes,
                 written,
                 releasableIndex,
@@ -150,7 +150,7 @@ public final class RaftNode implements AutoCloseable {
                 snapshotResults,
                 snapshotWriter::wake,
                 fetched);
-        loop = new Loop(
+        loop = new RaftEventLoop(
                 settings,
                 core,
                 stored,
@@ -254,7 +254,7 @@ public final class RaftNode implements AutoCloseable {
             throw new IllegalArgumentException("data: 0 bytes, must have at least 1");
         }
         if (fits("data", data.length + (context == null ? 0 : context.length), reply)) {
-            submit(new Request.Proposal(data, context, deadlineNanos, reply));
+            submit(new NodeRequest.Proposal(data, context, deadlineNanos, reply));
         }
     }
 
@@ -266,7 +266,7 @@ public final class RaftNode implements AutoCloseable {
      * log since this call. A barrier is accepted even when the disk is too full for commands.
      */
     public void barrier(long deadlineNanos, Reply<Long> reply) {
-        submit(new Request.Proposal(new byte[0], null, deadlineNanos, new Reply<@Nullable Object>() {
+        submit(new NodeRequest.Proposal(new byte[0], null, deadlineNanos, new Reply<@Nullable Object>() {
             @Override
             public void done(@Nullable Object result) {
                 throw Check.unreachable("a proposal is answered with its index");
@@ -290,7 +290,7 @@ public final class RaftNode implements AutoCloseable {
      */
     private boolean fits(String what, int bytes, Reply<?> reply) {
         if (bytes > settings.maxProposalBytes) {
-            reply.failed(Failures.of(
+            reply.failed(RequestFailureFactory.of(
                     Failure.Kind.TOO_LARGE,
                     what + ": " + bytes + " bytes, must not exceed maxProposalBytes " + settings.maxProposalBytes));
             return false;
@@ -333,12 +333,12 @@ public final class RaftNode implements AutoCloseable {
             long deadlineNanos,
             Reply<ConfState> reply) {
         if (!supportsConfChangeV2) {
-            reply.failed(Failures.of(
+            reply.failed(RequestFailureFactory.of(
                     Failure.Kind.REFUSED_CONFIG,
                     "change: members of this cluster may ignore the newer form; only the older one, which changes one"
                             + " member, may be proposed"));
         } else if (fits("change", codec.encode(change).length + (context == null ? 0 : context.length), reply)) {
-            submit(new Request.Configuration(null, change, context, expected, deadlineNanos, reply));
+            submit(new NodeRequest.Configuration(null, change, context, expected, deadlineNanos, reply));
         }
     }
 
@@ -348,7 +348,7 @@ public final class RaftNode implements AutoCloseable {
      */
     public void changeConfiguration(ConfChange change, long deadlineNanos, Reply<ConfState> reply) {
         if (fits("change", codec.encode(change).length, reply)) {
-            submit(new Request.Configuration(change, null, null, null, deadlineNanos, reply));
+            submit(new NodeRequest.Configuration(change, null, null, null, deadlineNanos, reply));
         }
     }
 
@@ -358,7 +358,7 @@ public final class RaftNode implements AutoCloseable {
      * completed before this call.
      */
     public void read(long deadlineNanos, Reply<Long> reply) {
-        submit(new Request.Read(true, false, deadlineNanos, reply));
+        submit(new NodeRequest.Read(true, false, deadlineNanos, reply));
     }
 
     /**
@@ -371,7 +371,7 @@ public final class RaftNode implements AutoCloseable {
      * while lease reads keep arriving.
      */
     public void leaseRead(long deadlineNanos, Reply<Long> reply) {
-        submit(new Request.Read(true, true, deadlineNanos, reply));
+        submit(new NodeRequest.Read(true, true, deadlineNanos, reply));
     }
 
     /**
@@ -379,7 +379,7 @@ public final class RaftNode implements AutoCloseable {
      * last applied index, and may then read the state machine.
      */
     public void staleRead(long deadlineNanos, Reply<Long> reply) {
-        submit(new Request.Read(false, false, deadlineNanos, reply));
+        submit(new NodeRequest.Read(false, false, deadlineNanos, reply));
     }
 
     /**
@@ -388,7 +388,7 @@ public final class RaftNode implements AutoCloseable {
      * machine.
      */
     public void readAt(long index, long deadlineNanos, Reply<Long> reply) {
-        submit(new Request.ReadAt(index, deadlineNanos, reply));
+        submit(new NodeRequest.ReadAt(index, deadlineNanos, reply));
     }
 
     /**
@@ -396,7 +396,7 @@ public final class RaftNode implements AutoCloseable {
      * id once the target leads. A voter declines if its disk is full or hung, or if its state machine is stalled.
      */
     public void transferLeadership(long target, long deadlineNanos, Reply<Long> reply) {
-        submit(new Request.Transfer(target, deadlineNanos, reply));
+        submit(new NodeRequest.Transfer(target, deadlineNanos, reply));
     }
 
     /**
@@ -407,7 +407,7 @@ public final class RaftNode implements AutoCloseable {
      * leader's lease. The reply receives false if the election was skipped for this reason, and true otherwise.
      */
     public void campaign(long deadlineNanos, Reply<Boolean> reply) {
-        submit(new Request.Campaign(deadlineNanos, reply));
+        submit(new NodeRequest.Campaign(deadlineNanos, reply));
     }
 
     /**
@@ -419,7 +419,7 @@ public final class RaftNode implements AutoCloseable {
      * timeout of the leader's last message, because the leader's lease relies on that.
      */
     public void forgetLeader(long deadlineNanos, Reply<Boolean> reply) {
-        submit(new Request.ForgetLeader(deadlineNanos, reply));
+        submit(new NodeRequest.ForgetLeader(deadlineNanos, reply));
     }
 
     /**
@@ -427,7 +427,7 @@ public final class RaftNode implements AutoCloseable {
      * term. Any node may then be elected, including this one.
      */
     public void stepDown(long term, long deadlineNanos, Reply<Long> reply) {
-        submit(new Request.StepDown(term, deadlineNanos, reply));
+        submit(new NodeRequest.StepDown(term, deadlineNanos, reply));
     }
 
     /**
@@ -436,17 +436,17 @@ public final class RaftNode implements AutoCloseable {
      * snapshot, that snapshot is verified instead, and rewritten only if it cannot be read.
      */
     public void snapshot(long deadlineNanos, Reply<SnapshotMetadata> reply) {
-        submit(new Request.TakeSnapshot(deadlineNanos, reply));
+        submit(new NodeRequest.TakeSnapshot(deadlineNanos, reply));
     }
 
     /** Requests the node's full status. */
     public void status(long deadlineNanos, Reply<NodeStatus> reply) {
-        submit(new Request.AskStatus(deadlineNanos, reply));
+        submit(new NodeRequest.AskStatus(deadlineNanos, reply));
     }
 
-    private void submit(Request<?> request) {
+    private void submit(NodeRequest<?> request) {
         requests.submit(request);
-        if (!Burst.defer(runLoop)) {
+        if (!FlushBatcher.defer(runLoop)) {
             loop.wake();
         }
     }
@@ -504,10 +504,10 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /** Wraps the log store's background worker, so that any exception from it stops the node. */
-    private static final class Housekeeping extends NodeAgent {
+    private static final class Housekeeping extends AbstractNodeWorker {
         private final Agent agent;
 
-        Housekeeping(Agent agent, Lifecycle lifecycle) {
+        Housekeeping(Agent agent, NodeLifecycle lifecycle) {
             super(agent.name(), lifecycle);
             this.agent = agent;
         }

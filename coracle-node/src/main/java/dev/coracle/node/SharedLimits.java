@@ -1,6 +1,6 @@
 package dev.coracle.node;
 
-import dev.coracle.node.internal.base.Budgets;
+import dev.coracle.node.internal.base.SharedMemoryBudgets;
 import dev.coracle.node.transport.ByteBudget;
 
 /**
@@ -15,7 +15,7 @@ public final class SharedLimits {
      */
     private static final long MAX_HEAP_BYTES = 4L << 30;
 
-    final Budgets budgets;
+    final SharedMemoryBudgets budgets;
 
     /**
      * Creates limits that suit the given heap size. The limits for unfinished requests and for committed entries are
@@ -31,7 +31,7 @@ public final class SharedLimits {
                     "heapBytes: " + heapBytes + " and maxPendingBytes: " + maxPendingBytes + " must not be negative");
         }
         long heap = heapBytes == 0 ? MAX_HEAP_BYTES : Math.min(heapBytes, MAX_HEAP_BYTES);
-        budgets = new Budgets(
+        budgets = new SharedMemoryBudgets(
                 new ByteBudget(maxPendingBytes),
                 new ByteBudget(heap / 16),
                 new ByteBudget(heap / 32),

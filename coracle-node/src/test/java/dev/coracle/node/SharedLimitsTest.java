@@ -7,7 +7,7 @@ import static dev.coracle.node.Hosts.TICK_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import dev.coracle.node.internal.base.Budgets;
+import dev.coracle.node.internal.base.SharedMemoryBudgets;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -25,7 +25,7 @@ class SharedLimitsTest {
     private final Hosts hosts = new Hosts(GROUPS);
 
     private List<ByteBudget> budgets(int host) {
-        Budgets all = hosts.limits.get(host - 1).budgets;
+        SharedMemoryBudgets all = hosts.limits.get(host - 1).budgets;
         return List.of(
                 all.requests(),
                 all.incoming(),

@@ -6,11 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** A benchmark target that sends requests through a {@code RaftClient} with default settings. */
-public final class CoracleClient implements Target {
+public final class CoracleClient implements BenchmarkTarget {
     private final RaftClient<byte[], @Nullable Void> client;
 
     /** Opens the client. */
-    public CoracleClient(Site site) {
+    public CoracleClient(BenchmarkClusterConfig site) {
         client = RaftClient.builder(Codec.bytes(), Codec.nothing())
                 .addresses(site.addresses())
                 .open();

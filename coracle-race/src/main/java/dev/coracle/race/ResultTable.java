@@ -1,12 +1,12 @@
 package dev.coracle.race;
 
-import static dev.coracle.race.Report.format;
+import static dev.coracle.race.BenchmarkReportPrinter.format;
 
 import java.util.ArrayList;
 import java.util.List;
 
-/** Formats the throughput and latency results of a {@link Race} benchmark as a table. */
-final class ResultTable implements Findings {
+/** Formats the throughput and latency results of a {@link ThroughputAndLatencyBenchmark} benchmark as a table. */
+final class ResultTable implements PrintableResults {
     private static final List<String> FIGURES = List.of(
             "requests a second",
             "p50 ms",
@@ -16,10 +16,10 @@ final class ResultTable implements Findings {
             "share of the leader's rate",
             "Coracle's rate / its");
 
-    private final Plan plan;
-    private final Results results;
+    private final BenchmarkPlan plan;
+    private final BenchmarkResults results;
 
-    ResultTable(Plan plan, Results results) {
+    ResultTable(BenchmarkPlan plan, BenchmarkResults results) {
         this.plan = plan;
         this.results = results;
     }
@@ -32,15 +32,15 @@ final class ResultTable implements Findings {
                 plan.rounds() * plan.turns(), plan.rounds(), plan.turns(), plan.seconds()));
         lines.add(
                 "A ratio compares the same turn, and Coracle's has its callers in the same place; the least and the greatest are in brackets.");
-        if (plan.mode() == Plan.Mode.SIDE_BY_SIDE) {
+        if (plan.mode() == BenchmarkPlan.Mode.SIDE_BY_SIDE) {
             lines.add(format(
                     "Contestants are stopped while another one runs, and get %d ms of the same load before each measurement.",
-                    Race.LEAD_IN.toMillis()));
+                    ThroughputAndLatencyBenchmark.LEAD_IN.toMillis()));
         }
-        if (plan.loads().stream().anyMatch(load -> load.arrival() == Load.Arrival.RANDOM)) {
+        if (plan.loads().stream().anyMatch(load -> load.arrival() == LoadProfile.Arrival.RANDOM)) {
             lines.add(format(
                     "The latency of a request that arrives at random counts from when it was due; at most %,d are in flight.",
-                    Load.MOST_IN_FLIGHT));
+                    LoadProfile.MOST_IN_FLIGHT));
         }
         return lines;
     }
@@ -50,12 +50,13 @@ final class ResultTable implements Findings {
         MarkdownTable table = new MarkdownTable(List.of("load", "request", "contestant", "callers"), FIGURES);
         // Omit the benchmark configurations that a system does not support. The notes below the table list what each
         // system supports.
-        for (Cell cell : plan.cells().stream().filter(Cell::exists).toList()) {
+        for (BenchmarkConfiguration cell :
+                plan.cells().stream().filter(BenchmarkConfiguration::exists).toList()) {
             String after = plan.warmSeconds().size() > 1 ? " after " + cell.afterSeconds() + " s" : "";
             table.add(
                     List.of(
                             cell.load().text() + after,
-                            Titles.of(cell.request()),
+                            EnumDisplayNames.of(cell.request()),
                             cell.contestant().title(),
                             cell.callers().text()),
                     figures(cell));
@@ -63,16 +64,16 @@ final class ResultTable implements Findings {
         return table;
     }
 
-    private List<String> figures(Cell cell) {
+    private List<String> figures(BenchmarkConfiguration cell) {
         if (results.samples(cell).isEmpty()) {
             return List.of(FAILED);
         }
         return List.of(
-                format("%,.0f", results.median(cell, Sample::perSecond)),
-                format("%.2f", results.median(cell, Sample::p50Millis)),
-                format("%.2f", results.median(cell, Sample::p99Millis)),
-                format("%.2f", results.median(cell, Sample::p999Millis)),
-                format("%,.1f", results.median(cell, Sample::processorMicros)),
+                format("%,.0f", results.median(cell, BenchmarkSample::perSecond)),
+                format("%.2f", results.median(cell, BenchmarkSample::p50Millis)),
+                format("%.2f", results.median(cell, BenchmarkSample::p99Millis)),
+                format("%.2f", results.median(cell, BenchmarkSample::p999Millis)),
+                format("%,.1f", results.median(cell, BenchmarkSample::processorMicros)),
                 ratio(cell, cell.atLeader()),
                 ratio(cell.ofCoracle(), cell));
     }
@@ -81,10 +82,10 @@ final class ResultTable implements Findings {
      * Formats the ratio of two configurations' rates. Returns the empty string if the ratio is meaningless, as for an
      * open-loop load, whose rate is an input.
      */
-    private String ratio(Cell dividend, Cell divisor) {
-        Spread ratio = results.ratio(dividend, divisor);
+    private String ratio(BenchmarkConfiguration dividend, BenchmarkConfiguration divisor) {
+        MedianAndRange ratio = results.ratio(dividend, divisor);
         if (dividend.equals(divisor)
-                || dividend.load().arrival() == Load.Arrival.RANDOM
+                || dividend.load().arrival() == LoadProfile.Arrival.RANDOM
                 || Double.isNaN(ratio.median())) {
             return "";
         }
@@ -92,26 +93,27 @@ final class ResultTable implements Findings {
     }
 
     @Override
-    public List<String> troubles(Contestant contestant) {
+    public List<String> troubles(SystemUnderTest contestant) {
         List<String> troubles = new ArrayList<>();
-        List<Cell> cells = plan.cellsOf(contestant);
-        List<Sample> samples =
+        List<BenchmarkConfiguration> cells = plan.cellsOf(contestant);
+        List<BenchmarkSample> samples =
                 cells.stream().flatMap(cell -> results.samples(cell).stream()).toList();
         int planned = cells.size() * plan.rounds() * plan.turns();
         if (samples.size() < planned) {
             troubles.add(format("it finished %,d of %,d measurements", samples.size(), planned));
         }
-        long failed = samples.stream().mapToLong(Sample::failed).sum();
+        long failed = samples.stream().mapToLong(BenchmarkSample::failed).sum();
         if (failed > 0) {
             troubles.add(format("%,d requests failed", failed));
         }
-        for (Cell cell : cells) {
-            long unsent =
-                    results.samples(cell).stream().mapToLong(Sample::unsent).sum();
+        for (BenchmarkConfiguration cell : cells) {
+            long unsent = results.samples(cell).stream()
+                    .mapToLong(BenchmarkSample::unsent)
+                    .sum();
             if (unsent > 0) {
                 troubles.add(format(
                         "it fell behind %s %s: %,d %ss were never sent, and the latencies grow with --seconds",
-                        cell.load().text(), cell.callers().text(), unsent, Titles.of(cell.request())));
+                        cell.load().text(), cell.callers().text(), unsent, EnumDisplayNames.of(cell.request())));
             }
         }
         if (results.leaderChanges(contestant) > 0) {

@@ -2,7 +2,7 @@
  * The {@code race} command, a benchmark that runs the same load against Coracle and other Raft implementations, each in
  * its own processes.
  *
- * <p>{@code RaceOptions} creates a {@code Plan}. {@code Race} or {@code FailoverRace} executes the plan by sending
+ * <p>{@code BenchmarkOptions} creates a {@code Plan}. {@code Race} or {@code FailoverBenchmark} executes the plan by sending
  * commands to one {@code Cluster} per implementation, whose processes each run a {@code Trial}. {@code Report} prints
  * the results.
  */

@@ -10,26 +10,32 @@ import org.junit.jupiter.api.Test;
 class LinesTest {
     @Test
     void aSiteComesBackFromItsArguments() {
-        Site site = new Site(
-                List.of(20_001, 20_002), Path.of("a folder"), Path.of("memory"), Timeouts.LONG, AeronIdle.SLEEP);
+        BenchmarkClusterConfig site = new BenchmarkClusterConfig(
+                List.of(20_001, 20_002),
+                Path.of("a folder"),
+                Path.of("memory"),
+                ClusterTimeoutSettings.LONG,
+                AeronIdleStrategy.SLEEP);
 
-        assertThat(Site.parse(site.toArguments())).isEqualTo(site);
+        assertThat(BenchmarkClusterConfig.parse(site.toArguments())).isEqualTo(site);
     }
 
     @Test
     void anOrderComesBackFromItsLine() {
-        List<Order> orders = List.of(
-                new Order.Leads(2),
-                new Order.Call(Order.CLIENT, Request.READ, Load.random(1_000), 250),
-                new Order.Kill(1, 4_711));
+        List<ChildProcessCommand> orders = List.of(
+                new ChildProcessCommand.Leads(2),
+                new ChildProcessCommand.Call(
+                        ChildProcessCommand.CLIENT, BenchmarkRequestType.READ, LoadProfile.random(1_000), 250),
+                new ChildProcessCommand.Kill(1, 4_711));
 
-        assertThat(orders.stream().map(Order::toLine).map(Order::parse)).isEqualTo(orders);
+        assertThat(orders.stream().map(ChildProcessCommand::toLine).map(ChildProcessCommand::parse))
+                .isEqualTo(orders);
     }
 
     @Test
     void aSampleComesBackFromItsLine() {
-        Sample sample = new Sample(1_024, 41_234.5, 0.125, 1.5, 20, 33.25, 7, 9);
+        BenchmarkSample sample = new BenchmarkSample(1_024, 41_234.5, 0.125, 1.5, 20, 33.25, 7, 9);
 
-        assertThat(Sample.parse(sample.toLine())).isEqualTo(sample);
+        assertThat(BenchmarkSample.parse(sample.toLine())).isEqualTo(sample);
     }
 }

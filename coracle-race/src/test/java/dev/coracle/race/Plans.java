@@ -6,9 +6,9 @@ import picocli.CommandLine;
 final class Plans {
     private Plans() {}
 
-    static Plan of(String arguments) {
-        CommandLine command = RaceCommand.commandLine();
+    static BenchmarkPlan of(String arguments) {
+        CommandLine command = BenchmarkCommand.commandLine();
         command.parseArgs(arguments.isEmpty() ? new String[0] : arguments.split(" ", -1));
-        return command.<RaceCommand>getCommand().plan();
+        return command.<BenchmarkCommand>getCommand().plan();
     }
 }

@@ -55,7 +55,7 @@ public final class RocksDbLogStore implements LogStore {
 
     private final Path directory;
     private final RocksDbOptions options;
-    private final Database database;
+    private final RaftLogDatabase database;
     private final FileDisk disk = new FileDisk();
 
     /**
@@ -64,7 +64,7 @@ public final class RocksDbLogStore implements LogStore {
      */
     private final DiskFile identity;
 
-    private final Map<Long, Group> groups = new ConcurrentHashMap<>();
+    private final Map<Long, GroupLogState> groups = new ConcurrentHashMap<>();
     private final WriteBatch batch = new WriteBatch();
     private final AtomicLong syncs = new AtomicLong();
     private boolean mustSync;
@@ -72,7 +72,7 @@ public final class RocksDbLogStore implements LogStore {
     private volatile long usableBytes;
     private volatile @Nullable StorageException failure;
 
-    private RocksDbLogStore(Path directory, RocksDbOptions options, Database database, DiskFile identity) {
+    private RocksDbLogStore(Path directory, RocksDbOptions options, RaftLogDatabase database, DiskFile identity) {
         this.identity = identity;
         this.directory = directory;
         this.options = options;
@@ -98,7 +98,7 @@ public final class RocksDbLogStore implements LogStore {
      */
     public static RocksDbLogStore open(Path directory, SnapshotStore snapshots, RocksDbOptions options)
             throws StorageException {
-        Database database = Database.open(directory, options);
+        RaftLogDatabase database = RaftLogDatabase.open(directory, options);
         RocksDbLogStore store = new RocksDbLogStore(directory, options, database, openIdentity(directory, database));
         boolean done = false;
         try {
@@ -112,7 +112,7 @@ public final class RocksDbLogStore implements LogStore {
         }
     }
 
-    private static DiskFile openIdentity(Path directory, Database database) throws StorageException {
+    private static DiskFile openIdentity(Path directory, RaftLogDatabase database) throws StorageException {
         try {
             return new FileDisk().open(directory.resolve(IDENTITY), Disk.Mode.READ);
         } catch (IOException e) {
@@ -125,7 +125,7 @@ public final class RocksDbLogStore implements LogStore {
     }
 
     private void recover(SnapshotStore snapshots) throws StorageException {
-        for (Group group : new Recovery(database, snapshots).groups()) {
+        for (GroupLogState group : new RocksDbLogRecovery(database, snapshots).groups()) {
             groups.put(group.id, group);
             changing(() -> resumeInterrupted(group));
         }
@@ -135,7 +135,7 @@ public final class RocksDbLogStore implements LogStore {
 
     @Override
     public Recovered recover(long id) {
-        Group group = groups.get(id);
+        GroupLogState group = groups.get(id);
         if (group == null) {
             SnapshotMetadata none = SnapshotMetadata.EMPTY;
             return new Recovered(HardState.EMPTY, none, List.of(none.id()), 0);
@@ -148,7 +148,7 @@ public final class RocksDbLogStore implements LogStore {
 
     @Override
     public List<EntryId> retainedTerms(long id) {
-        Group group = groups.get(id);
+        GroupLogState group = groups.get(id);
         return group == null ? List.of() : group.history.terms().toList();
     }
 
@@ -156,14 +156,14 @@ public final class RocksDbLogStore implements LogStore {
 
     @Override
     public List<Entry> read(long id, long low, long high, long maxSize) throws StorageException {
-        Group group = groups.get(id);
+        GroupLogState group = groups.get(id);
         if (group == null) {
             return List.of();
         }
         long history = group.readableHistory;
         return database.iterate(
-                Keys.entry(id, history, low),
-                Keys.entry(id, history, high),
+                LogKeyEncoder.entry(id, history, low),
+                LogKeyEncoder.entry(id, history, high),
                 iterator -> entries(iterator, low, maxSize));
     }
 
@@ -179,7 +179,7 @@ public final class RocksDbLogStore implements LogStore {
                 length = iterator.value(scratch);
             }
             Entry entry = decode(scratch, length);
-            if (Keys.number(iterator.key(), 2) != next || entry.index() != next) {
+            if (LogKeyEncoder.number(iterator.key(), 2) != next || entry.index() != next) {
                 if (found.isEmpty()) {
                     // The first requested entry has been removed by log compaction, so return no entries.
                     break;
@@ -206,18 +206,18 @@ public final class RocksDbLogStore implements LogStore {
 
     @Override
     public long lowestWithin(long id, long low, long high, long bytes) {
-        Group group = groups.get(id);
+        GroupLogState group = groups.get(id);
         if (group == null) {
             return high;
         }
         long history = group.readableHistory;
-        byte[] end = Keys.entry(id, history, high);
+        byte[] end = LogKeyEncoder.entry(id, history, high);
         long from = low;
         long to = high;
         try {
             while (from < to) {
                 long middle = from + (to - from) / 2;
-                if (database.approximateBytes(Keys.entry(id, history, middle), end) <= bytes) {
+                if (database.approximateBytes(LogKeyEncoder.entry(id, history, middle), end) <= bytes) {
                     to = middle;
                 } else {
                     from = middle + 1;
@@ -257,7 +257,7 @@ public final class RocksDbLogStore implements LogStore {
             LogStore.requireLength(entries.get(i), maxEntryBytes());
         }
         changing(() -> {
-            Group group = group(id);
+            GroupLogState group = group(id);
             if (!entries.isEmpty()) {
                 append(group, entries);
             }
@@ -267,7 +267,7 @@ public final class RocksDbLogStore implements LogStore {
         });
     }
 
-    private void append(Group group, List<Entry> entries) throws RocksDBException, StorageException {
+    private void append(GroupLogState group, List<Entry> entries) throws RocksDBException, StorageException {
         long first = entries.get(0).index();
         if (first <= group.history.terms().baseIndex()) {
             resumeInterrupted(group);
@@ -281,19 +281,19 @@ public final class RocksDbLogStore implements LogStore {
             keepWithinBatch(encoded.length);
             if (entry.index() <= terms.lastIndex()) {
                 batch.deleteRange(
-                        Keys.entry(group.id, history, entry.index()),
-                        Keys.entry(group.id, history, terms.lastIndex() + 1));
+                        LogKeyEncoder.entry(group.id, history, entry.index()),
+                        LogKeyEncoder.entry(group.id, history, terms.lastIndex() + 1));
             }
-            batch.put(Keys.entry(group.id, history, entry.index()), encoded);
+            batch.put(LogKeyEncoder.entry(group.id, history, entry.index()), encoded);
             terms.append(entry.index(), entry.term());
             mustSync = true;
         }
     }
 
-    private void append(Group group, HardState next) throws RocksDBException, StorageException {
+    private void append(GroupLogState group, HardState next) throws RocksDBException, StorageException {
         byte[] encoded = EtcdCodec.INSTANCE.hardStates().encode(next);
         keepWithinBatch(encoded.length);
-        batch.put(Keys.state(group.id), encoded);
+        batch.put(LogKeyEncoder.state(group.id), encoded);
         // Sync if the term or vote has changed. Also sync while a snapshot from the leader is uncommitted, because the
         // snapshot takes effect only once a commit index that covers it is durable.
         mustSync |= next.term() != group.state.term()
@@ -310,10 +310,10 @@ public final class RocksDbLogStore implements LogStore {
     public void appendSnapshot(long id, SnapshotMetadata snapshot) throws StorageException {
         Check.that(snapshot.index() > 0, "a snapshot at index %d covers nothing", snapshot.index());
         changing(() -> {
-            Group group = group(id);
+            GroupLogState group = group(id);
             byte[] encoded = EtcdCodec.INSTANCE.snapshotMetadata().encode(snapshot);
             keepWithinBatch(encoded.length);
-            batch.put(Keys.snapshot(id, snapshot.index()), encoded);
+            batch.put(LogKeyEncoder.snapshot(id, snapshot.index()), encoded);
             mustSync = true;
             group.snapshotIndex = Math.max(group.snapshotIndex, snapshot.index());
             resumeInterrupted(group);
@@ -324,9 +324,9 @@ public final class RocksDbLogStore implements LogStore {
         });
     }
 
-    private void replace(Group group, SnapshotMetadata snapshot) throws RocksDBException {
-        Group.History replaced = group.history;
-        group.history = new Group.History(replaced.number() + 1, new TermIndex(snapshot.id()));
+    private void replace(GroupLogState group, SnapshotMetadata snapshot) throws RocksDBException {
+        GroupLogState.History replaced = group.history;
+        group.history = new GroupLogState.History(replaced.number() + 1, new TermIndex(snapshot.id()));
         putBase(group);
         if (snapshot.index() > group.state.commit()) {
             group.interrupted = replaced;
@@ -339,7 +339,7 @@ public final class RocksDbLogStore implements LogStore {
      * Rolls back the installation of a snapshot from the leader if that snapshot was never committed. The log entries
      * that the snapshot would have replaced become current again.
      */
-    private void resumeInterrupted(Group group) throws RocksDBException {
+    private void resumeInterrupted(GroupLogState group) throws RocksDBException {
         if (group.interrupted != null) {
             delete(group, group.history);
             group.history = group.interrupted;
@@ -347,29 +347,30 @@ public final class RocksDbLogStore implements LogStore {
         }
     }
 
-    private void delete(Group group, Group.History history) throws RocksDBException {
-        batch.delete(Keys.history(group.id, history.number()));
+    private void delete(GroupLogState group, GroupLogState.History history) throws RocksDBException {
+        batch.delete(LogKeyEncoder.history(group.id, history.number()));
         batch.deleteRange(
-                Keys.entry(group.id, history.number(), 0), Keys.entry(group.id, history.number(), Keys.BEHIND_INDEXES));
+                LogKeyEncoder.entry(group.id, history.number(), 0),
+                LogKeyEncoder.entry(group.id, history.number(), LogKeyEncoder.BEHIND_INDEXES));
     }
 
     /** Returns a group's state, creating it on the group's first write. */
-    private Group group(long id) throws RocksDBException {
-        Group group = groups.get(id);
+    private GroupLogState group(long id) throws RocksDBException {
+        GroupLogState group = groups.get(id);
         if (group == null) {
-            Group.History empty = new Group.History(0, new TermIndex(SnapshotMetadata.EMPTY.id()));
-            group = new Group(id, HardState.EMPTY, empty, 0);
+            GroupLogState.History empty = new GroupLogState.History(0, new TermIndex(SnapshotMetadata.EMPTY.id()));
+            group = new GroupLogState(id, HardState.EMPTY, empty, 0);
             putBase(group);
             groups.put(id, group);
         }
         return group;
     }
 
-    private void putBase(Group group) throws RocksDBException {
+    private void putBase(GroupLogState group) throws RocksDBException {
         TermIndex terms = group.history.terms();
         SnapshotMetadata base = new SnapshotMetadata(terms.baseIndex(), terms.term(terms.baseIndex()), ConfState.EMPTY);
         batch.put(
-                Keys.history(group.id, group.history.number()),
+                LogKeyEncoder.history(group.id, group.history.number()),
                 EtcdCodec.INSTANCE.snapshotMetadata().encode(base));
     }
 
@@ -388,12 +389,12 @@ public final class RocksDbLogStore implements LogStore {
     @Override
     public void syncCommit() throws StorageException {
         changing(() -> {
-            for (Group group : groups.values()) {
+            for (GroupLogState group : groups.values()) {
                 if (group.durableCommit < group.state.commit()) {
                     // Add the hard state to the batch even if it is unchanged, because RocksDB does not sync an empty
                     // batch.
                     batch.put(
-                            Keys.state(group.id),
+                            LogKeyEncoder.state(group.id),
                             EtcdCodec.INSTANCE.hardStates().encode(group.state));
                     mustSync = true;
                 }
@@ -422,7 +423,7 @@ public final class RocksDbLogStore implements LogStore {
             syncs.incrementAndGet();
             mustSync = false;
         }
-        for (Group group : groups.values()) {
+        for (GroupLogState group : groups.values()) {
             group.written(sync);
         }
     }
@@ -446,7 +447,7 @@ public final class RocksDbLogStore implements LogStore {
     @Override
     public void release(long id, long index) throws StorageException {
         changing(() -> {
-            Group group = group(id);
+            GroupLogState group = group(id);
             Check.that(
                     index <= Math.min(group.durableSnapshotIndex, group.durableCommit),
                     "released up to %d, but the durable snapshot is at %d and the durable commit at %d",
@@ -458,8 +459,8 @@ public final class RocksDbLogStore implements LogStore {
                 terms.compact(index);
                 putBase(group);
                 long history = group.history.number();
-                batch.deleteRange(Keys.entry(id, history, 0), Keys.entry(id, history, index + 1));
-                batch.deleteRange(Keys.snapshot(id, 0), Keys.snapshot(id, index));
+                batch.deleteRange(LogKeyEncoder.entry(id, history, 0), LogKeyEncoder.entry(id, history, index + 1));
+                batch.deleteRange(LogKeyEncoder.snapshot(id, 0), LogKeyEncoder.snapshot(id, index));
             }
         });
     }

@@ -2,7 +2,7 @@ package dev.coracle.rocksdb;
 
 /**
  * The options of a {@link RocksDbLogStore}. In addition to the memory set here, RocksDB needs memory for the indexes of
- * its open files, of which there are at most {@value Database#MAX_OPEN_FILES}.
+ * its open files, of which there are at most {@value RaftLogDatabase#MAX_OPEN_FILES}.
  *
  * @param maxBatchBytes the maximum number of bytes written with one sync; more data is synced in several parts
  * @param writeBufferBytes the size of a write buffer (memtable), of which there may be two

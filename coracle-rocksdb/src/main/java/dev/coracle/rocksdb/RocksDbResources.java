@@ -19,7 +19,7 @@ public final class RocksDbResources {
         if (bytes < 32 << 20) {
             throw new IllegalArgumentException("memoryBytes: " + bytes + " must be at least 32 MiB");
         }
-        SharedMemory.setBudget(bytes);
+        SharedRocksDbMemory.setBudget(bytes);
     }
 
     /**
@@ -33,22 +33,22 @@ public final class RocksDbResources {
         if (threads < 1 || threads > 64) {
             throw new IllegalArgumentException("backgroundThreads: " + threads + " must be from 1 to 64");
         }
-        StateDatabase.backgroundThreads = threads;
+        StateMachineDatabase.backgroundThreads = threads;
     }
 
     /** Returns the budget for the block cache and the write buffers together. */
     public static long memoryBytes() {
-        return SharedMemory.budget();
+        return SharedRocksDbMemory.budget();
     }
 
     /** Returns the used part of the memory budget, including the write buffers. */
     public static long cacheBytes() {
-        return SharedMemory.usedBytes();
+        return SharedRocksDbMemory.usedBytes();
     }
 
     /** Returns the total size of the write buffers of all open databases. */
     public static long writeBufferBytes() {
-        return SharedMemory.sum("rocksdb.size-all-mem-tables");
+        return SharedRocksDbMemory.sum("rocksdb.size-all-mem-tables");
     }
 
     /**
@@ -56,11 +56,11 @@ public final class RocksDbResources {
      * checkpoint are not included.
      */
     public static long diskBytes() {
-        return SharedMemory.sum("rocksdb.total-sst-files-size");
+        return SharedRocksDbMemory.sum("rocksdb.total-sst-files-size");
     }
 
     /** Returns how often RocksDB has slowed or stopped writes because flushes or compactions fell behind. */
     public static long writeStalls() {
-        return SharedMemory.stalls();
+        return SharedRocksDbMemory.stalls();
     }
 }

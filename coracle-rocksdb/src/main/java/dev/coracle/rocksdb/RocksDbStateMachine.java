@@ -51,7 +51,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     private static final int FULL_DISK_SECONDS = 30;
 
     private final Set<Pin> pins = ConcurrentHashMap.newKeySet();
-    private @Nullable StateDatabase open;
+    private @Nullable StateMachineDatabase open;
     private @Nullable StorageException loadFailure;
 
     /**
@@ -88,7 +88,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         // Load RocksDB's native library now rather than in open(). Loading can take seconds, and the member would
         // report an open() call that slow as a hung state machine.
         try {
-            NativeCode.load();
+            RocksDbLibraryLoader.load();
         } catch (StorageException e) {
             loadFailure = e;
         }
@@ -125,7 +125,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
             throw loadFailure;
         }
         try {
-            open = StateDatabase.open(directory, this::configure);
+            open = StateMachineDatabase.open(directory, this::configure);
         } catch (RocksDBException e) {
             throw new IOException(explain(directory, e), e);
         }
@@ -200,7 +200,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      *     same exception, so {@code apply} may catch it and refuse the command
      */
     protected final synchronized void write(Changes changes) {
-        try (WriteBatch batch = new CheckedBatch(opened().options)) {
+        try (WriteBatch batch = new ValidatingWriteBatch(opened().options)) {
             changes.addTo(batch);
             change((db, options) -> db.write(options, batch), batch.getDataSize());
         } catch (RocksDBException e) {
@@ -261,12 +261,12 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     @Override
     public final boolean neverChanges(String file) {
-        return StateDatabase.neverChanges(file);
+        return StateMachineDatabase.neverChanges(file);
     }
 
     @Override
     public synchronized void checkpoint(Path target) throws IOException {
-        StateDatabase database = opened();
+        StateMachineDatabase database = opened();
         try {
             database.checkpoint(target);
         } catch (RocksDBException e) {
@@ -287,7 +287,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
         }
     }
 
-    private synchronized StateDatabase opened() {
+    private synchronized StateMachineDatabase opened() {
         if (open == null) {
             throw new IllegalStateException(
                     "the state machine is not open; use it only in apply and in the queries of Raft.read");
@@ -307,17 +307,17 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      * Writes a change to the database, retrying for a limited time if the disk is full. A retry is safe, because a
      * write that fails for lack of space changes nothing.
      */
-    private synchronized void change(StateDatabase.Change change, long bytes) {
+    private synchronized void change(StateMachineDatabase.Change change, long bytes) {
         for (int seconds = 0; ; seconds++) {
-            StateDatabase database = opened();
+            StateMachineDatabase database = opened();
             try {
                 database.write(change, bytes);
                 return;
             } catch (RocksDBException e) {
-                if (Statuses.isMisuse(e) && database.takesWrites()) {
+                if (RocksDbErrorClassifier.isMisuse(e) && database.takesWrites()) {
                     throw failed(e);
                 }
-                if (!Statuses.isDiskFull(e) || seconds == FULL_DISK_SECONDS) {
+                if (!RocksDbErrorClassifier.isDiskFull(e) || seconds == FULL_DISK_SECONDS) {
                     throw broke(database.directory, e);
                 }
                 if (seconds == 0) {
@@ -342,7 +342,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
      */
     private RuntimeException failed(RocksDBException e) {
         Path directory = opened().directory;
-        if (Statuses.isMisuse(e)) {
+        if (RocksDbErrorClassifier.isMisuse(e)) {
             return new IllegalArgumentException(explain(directory, e), e);
         }
         return Thread.currentThread().equals(applying)
@@ -351,7 +351,7 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
     }
 
     private UncheckedIOException broke(Path directory, RocksDBException e) {
-        String text = Statuses.isMisuse(e)
+        String text = RocksDbErrorClassifier.isMisuse(e)
                 ? "RocksDB in " + directory
                         + " takes no more writes, because it could not insert this one, or an earlier"
                         + " one that was made with db() (" + e.getMessage() + "). Correct the state machine"
@@ -363,13 +363,13 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     private static String explain(Path directory, RocksDBException e) {
         String cause = " (" + e.getMessage() + "). ";
-        if (Statuses.isMisuse(e)) {
+        if (RocksDbErrorClassifier.isMisuse(e)) {
             return "RocksDB in " + directory + " refuses a call or an option" + cause + "Correct the state machine";
         }
-        if (Statuses.isDiskFull(e)) {
+        if (RocksDbErrorClassifier.isDiskFull(e)) {
             return "the disk of " + directory + " is full" + cause + "Free space";
         }
-        if (Statuses.isDamage(e)) {
+        if (RocksDbErrorClassifier.isDamage(e)) {
             return directory + " is damaged" + cause + "The checkpoint shares its files: remove this member, and let it"
                     + " join again with an empty directory";
         }
@@ -378,11 +378,11 @@ public abstract class RocksDbStateMachine<C, R extends @Nullable Object> impleme
 
     /** A point-in-time view of the rows, backed by an iterator, which sees them as they were at its creation. */
     private final class Pin implements PinnedState {
-        private final StateDatabase database;
+        private final StateMachineDatabase database;
         private final RowWriter writer;
         private final RocksIterator rows;
 
-        Pin(StateDatabase database, RowWriter writer) {
+        Pin(StateMachineDatabase database, RowWriter writer) {
             this.database = database;
             this.writer = writer;
             this.rows = database.newFullScan();

@@ -86,7 +86,7 @@ class RandomOperationsTest {
     void theMachineAnswersLikeASortedMap(long seed) throws Exception {
         // Neighbouring seeds would begin with nearly the same numbers.
         random.setSeed(new Random(seed).nextLong());
-        NativeCode.load();
+        RocksDbLibraryLoader.load();
         chooseOptions();
         System.out.println("RandomOperationsTest: seed " + seed + " with " + chosen);
         table.open(newDirectory());

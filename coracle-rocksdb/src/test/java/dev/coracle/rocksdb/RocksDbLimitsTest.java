@@ -145,9 +145,9 @@ class RocksDbLimitsTest {
 
     @Test
     void optionsThatCannotBeMadeSafeAreNamed() throws Exception {
-        NativeCode.load();
-        SharedMemory memory = SharedMemory.acquire();
-        try (StateOptions options = StateOptions.defaults(memory);
+        RocksDbLibraryLoader.load();
+        SharedRocksDbMemory memory = SharedRocksDbMemory.acquire();
+        try (StateMachineDatabaseOptions options = StateMachineDatabaseOptions.defaults(memory);
                 var filter = new RemoveEmptyValueCompactionFilter()) {
             assertThat(options.hazards()).isEmpty();
             usePlainTables(options.setCompactionFilter(filter).setCompactionStyle(CompactionStyle.FIFO));
@@ -172,11 +172,11 @@ class RocksDbLimitsTest {
 
     @Test
     void aFullDiskIsRecognizedInAnyLanguage() {
-        assertThat(Statuses.isDiskFull(error(Status.Code.IOError, Status.SubCode.NoSpace)))
+        assertThat(RocksDbErrorClassifier.isDiskFull(error(Status.Code.IOError, Status.SubCode.NoSpace)))
                 .isTrue();
-        assertThat(Statuses.isDiskFull(error(Status.Code.Incomplete, Status.SubCode.None)))
+        assertThat(RocksDbErrorClassifier.isDiskFull(error(Status.Code.Incomplete, Status.SubCode.None)))
                 .isTrue();
-        assertThat(Statuses.isDiskFull(error(Status.Code.IOError, Status.SubCode.None)))
+        assertThat(RocksDbErrorClassifier.isDiskFull(error(Status.Code.IOError, Status.SubCode.None)))
                 .isFalse();
     }
 
@@ -231,8 +231,9 @@ class RocksDbLimitsTest {
             fill(open(options -> {}), 10_000);
             fill(open(options -> {}), 10_000);
 
-            assertThat(SharedMemory.sum("rocksdb.block-cache-capacity")).isEqualTo(2 * (32 << 20));
-            assertThat(SharedMemory.sum("rocksdb.cur-size-active-mem-table")).isLessThan(14 << 20);
+            assertThat(SharedRocksDbMemory.sum("rocksdb.block-cache-capacity")).isEqualTo(2 * (32 << 20));
+            assertThat(SharedRocksDbMemory.sum("rocksdb.cur-size-active-mem-table"))
+                    .isLessThan(14 << 20);
             assertThat(Env.getDefault().getBackgroundThreads(Priority.LOW)).isGreaterThanOrEqualTo(2);
             assertThat(Env.getDefault().getBackgroundThreads(Priority.HIGH)).isGreaterThanOrEqualTo(2);
             assertThatThrownBy(() -> RocksDbResources.setMemoryBytes(before))

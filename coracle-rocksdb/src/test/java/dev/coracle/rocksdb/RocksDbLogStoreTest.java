@@ -70,11 +70,11 @@ class RocksDbLogStoreTest {
     private Path crashWithTwoLogs() throws Exception {
         Path copy = root.resolve("copy");
         Files.createDirectory(copy);
-        try (Database database = Database.open(directory(), SMALL)) {
+        try (RaftLogDatabase database = RaftLogDatabase.open(directory(), SMALL)) {
             database.db.pauseBackgroundWork();
             for (int i = 0; i < 40; i++) {
                 try (WriteBatch batch = new WriteBatch()) {
-                    batch.put(Keys.entry(GROUP, 0, i), new byte[10_000]);
+                    batch.put(LogKeyEncoder.entry(GROUP, 0, i), new byte[10_000]);
                     database.write(batch, true);
                 }
             }
@@ -97,8 +97,8 @@ class RocksDbLogStoreTest {
 
     @Test
     void aCrashWithTwoLogsCostsNothing() throws Exception {
-        try (Database database = Database.open(crashWithTwoLogs(), SMALL)) {
-            assertThat(database.all(Keys.entry(GROUP, 0, 0), Keys.entry(GROUP, 0, 40)))
+        try (RaftLogDatabase database = RaftLogDatabase.open(crashWithTwoLogs(), SMALL)) {
+            assertThat(database.all(LogKeyEncoder.entry(GROUP, 0, 0), LogKeyEncoder.entry(GROUP, 0, 40)))
                     .hasSize(40);
         }
     }
@@ -107,7 +107,7 @@ class RocksDbLogStoreTest {
     void aMissingOlderLogIsNoticed() throws Exception {
         Path copy = crashWithTwoLogs();
         Files.delete(logs(copy).get(0));
-        assertThatThrownBy(() -> Database.open(copy, SMALL).close())
+        assertThatThrownBy(() -> RaftLogDatabase.open(copy, SMALL).close())
                 .isInstanceOf(StorageException.class)
                 .hasMessageContainingAll("is damaged: Missing WAL with log number", "Put back an exact copy");
     }

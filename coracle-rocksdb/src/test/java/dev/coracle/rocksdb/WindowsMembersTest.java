@@ -9,7 +9,7 @@ import dev.coracle.RaftHost;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedHost;
 import dev.coracle.StoppedMember;
-import dev.coracle.testsupport.WindowsRules;
+import dev.coracle.testsupport.WindowsFileSystemExtension;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Members and hosts under the rules of Windows: through several segments and snapshots, a restart, a backup and a restore. */
 @Tag("slow")
 @Timeout(180)
-@ExtendWith(WindowsRules.class)
+@ExtendWith(WindowsFileSystemExtension.class)
 class WindowsMembersTest {
     private static final String LARGE = "x".repeat(200_000);
     private static final int COMMANDS = 12;

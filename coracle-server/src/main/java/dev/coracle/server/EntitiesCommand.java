@@ -7,9 +7,9 @@ import dev.coracle.commands.RaftClientOptions;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.MigrationReport;
-import dev.coracle.server.internal.base.Terminal;
+import dev.coracle.server.internal.base.TerminalOutputEscaper;
+import dev.coracle.server.internal.entities.EntityJsonView;
 import dev.coracle.server.internal.entities.EntityPrinter;
-import dev.coracle.server.internal.entities.EntityValues;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
@@ -101,7 +101,7 @@ public final class EntitiesCommand {
                 String text = String.valueOf(e.getMessage())
                         .replaceFirst("^addresses: ", "--at: ")
                         .replaceFirst("^limit: ", "--limit: ");
-                throw new ParameterException(spec.commandLine(), Terminal.visible(text.codePoints()), e);
+                throw new ParameterException(spec.commandLine(), TerminalOutputEscaper.visible(text.codePoints()), e);
             } catch (CompletionException | RaftException e) {
                 return fail(String.valueOf(RaftException.of(e).getMessage()));
             } catch (IOException e) {
@@ -110,7 +110,9 @@ public final class EntitiesCommand {
         }
 
         void note(String text) {
-            spec.commandLine().getErr().println(spec.root().name() + ": " + Terminal.visible(text.codePoints()));
+            spec.commandLine()
+                    .getErr()
+                    .println(spec.root().name() + ": " + TerminalOutputEscaper.visible(text.codePoints()));
         }
 
         int fail(String text) {
@@ -146,11 +148,11 @@ public final class EntitiesCommand {
         @Override
         void print(EntityAdmin admin, EntityPrinter printer) throws IOException {
             EntityReport report = admin.inspect(key).join();
-            EntityValues values;
+            EntityJsonView values;
             try {
-                values = EntityValues.of(admin.inspectAsJson(key).join());
+                values = EntityJsonView.of(admin.inspectAsJson(key).join());
             } catch (CompletionException e) {
-                values = EntityValues.unavailable(RaftException.of(e));
+                values = EntityJsonView.unavailable(RaftException.of(e));
             }
             printer.print(report, values);
         }
@@ -218,7 +220,9 @@ public final class EntitiesCommand {
         int run(EntityAdmin admin, PrintWriter out) {
             List<String> names = admin.paused().join();
             names.forEach(name -> out.println("paused: "
-                    + (name.equals(EntityAdmin.ALL_CLASSES) ? "all classes" : Terminal.visible(name.codePoints()))));
+                    + (name.equals(EntityAdmin.ALL_CLASSES)
+                            ? "all classes"
+                            : TerminalOutputEscaper.visible(name.codePoints()))));
             if (names.isEmpty()) {
                 out.println("Nothing is paused.");
             }
@@ -280,9 +284,10 @@ public final class EntitiesCommand {
                     })
                     .join();
             print(report, out);
-            report.failures().forEach(text -> out.println("failed: " + Terminal.visible(text.codePoints())));
+            report.failures()
+                    .forEach(text -> out.println("failed: " + TerminalOutputEscaper.visible(text.codePoints())));
             report.neededDeclarations()
-                    .forEach(text -> out.println("still needed: " + Terminal.visible(text.codePoints())));
+                    .forEach(text -> out.println("still needed: " + TerminalOutputEscaper.visible(text.codePoints())));
             if (report.failed() > 0) {
                 return fail(
                         report.failed() + " values cannot be converted, and are unchanged. Deploy a version that can"

@@ -9,9 +9,9 @@ import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.StorageException;
 import dev.coracle.server.internal.member.MemberProcess;
 import dev.coracle.server.internal.memstore.MapCommand;
-import dev.coracle.server.internal.memstore.MapMachine;
-import dev.coracle.server.internal.memstore.MapOptions;
-import dev.coracle.server.internal.memstore.MapRoutes;
+import dev.coracle.server.internal.memstore.MapStateMachine;
+import dev.coracle.server.internal.memstore.MemstoreHttpRoutes;
+import dev.coracle.server.internal.memstore.MemstoreOptions;
 import dev.coracle.server.internal.settings.ConfigException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.SettingsFile;
@@ -46,7 +46,7 @@ public class MemstoreCommand implements Callable<Integer> {
     public static final String CANNOT_LISTEN = MemberProcess.CANNOT_LISTEN;
 
     @Mixin
-    private MapOptions member;
+    private MemstoreOptions member;
 
     @Mixin
     private MemberProcess process;
@@ -82,12 +82,12 @@ public class MemstoreCommand implements Callable<Integer> {
 
     private int run(RaftifyConfig config) throws ConfigException, StartException, StorageException, IOException {
         MemberObserver observer = new MemberObserver();
-        MapMachine store = member.machine();
-        RaftBuilder<MapCommand, Boolean, MapMachine> builder =
+        MapStateMachine store = member.machine();
+        RaftBuilder<MapCommand, Boolean, MapStateMachine> builder =
                 member.builder(store, config).storageObserver(observer).listener(observer);
-        MapRoutes routes = new MapRoutes(member.maxEntryBytes(), process.webRequests());
+        MemstoreHttpRoutes routes = new MemstoreHttpRoutes(member.maxEntryBytes(), process.webRequests());
         try (WebApi web = process.begin(logLevels, routes);
-                Raft<MapCommand, Boolean, MapMachine> raft = builder.start();
+                Raft<MapCommand, Boolean, MapStateMachine> raft = builder.start();
                 MemberMeters meters = web == null ? null : new MemberMeters(raft, observer, store::registerMetrics)) {
             if (web != null && meters != null) {
                 routes.serve(raft);

@@ -1,6 +1,6 @@
 package dev.coracle.server;
 
-import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.base.ServerLoggers;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandleProxies;
 import java.lang.invoke.MethodHandles;
@@ -35,7 +35,7 @@ public final class Signals {
                         .invoke(null, signal.getConstructor(String.class).newInstance(name), onSignal);
             }
         } catch (ReflectiveOperationException e) {
-            Loggers.SIGNALS.debug("no signal handlers here: SIGTERM ends with status 143", e);
+            ServerLoggers.SIGNALS.debug("no signal handlers here: SIGTERM ends with status 143", e);
         }
     }
 }

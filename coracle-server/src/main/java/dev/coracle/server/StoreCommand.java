@@ -9,15 +9,15 @@ import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.StoreMetrics;
 import dev.coracle.metrics.StoreStatusPage;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.transport.DaemonThreads;
-import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.node.transport.DaemonThreadFactory;
+import dev.coracle.server.internal.base.ServerLoggers;
 import dev.coracle.server.internal.member.MemberProcess;
 import dev.coracle.server.internal.settings.ConfigException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.SettingsFile;
 import dev.coracle.server.internal.store.StoreOptions;
 import dev.coracle.server.internal.web.MemberMeters;
-import dev.coracle.server.internal.web.StateRoutes;
+import dev.coracle.server.internal.web.StateMachineHttpRoutes;
 import dev.coracle.server.internal.web.WebApi;
 import dev.coracle.store.Store;
 import dev.coracle.store.StoreLimits;
@@ -82,7 +82,7 @@ public class StoreCommand implements Callable<Integer> {
         EtcdServer.Builder clients = member.etcd();
         Store.Builder builder = Store.builder();
         Optional.ofNullable(member.requestTimeout()).ifPresent(builder::requestTimeout);
-        try (WebApi web = process.begin(logLevels, StateRoutes.NONE);
+        try (WebApi web = process.begin(logLevels, StateMachineHttpRoutes.NONE);
                 Store store = builder.start(settings);
                 MemberMeters meters = web == null && clients == null
                         ? null
@@ -95,7 +95,7 @@ public class StoreCommand implements Callable<Integer> {
                 web.serve(raft, meters, StoreStatusPage.of(store, observer));
             }
             if (maxStateBytes != null) {
-                DaemonThreads.named("store-limit")
+                DaemonThreadFactory.named("store-limit")
                         .newThread(() -> setLimit(store, maxStateBytes))
                         .start();
             }
@@ -117,7 +117,7 @@ public class StoreCommand implements Callable<Integer> {
                 return;
             } catch (RaftException e) {
                 if (e.kind() != RaftException.Kind.NO_LEADER && e.certainty() != RaftException.Certainty.UNKNOWN) {
-                    Loggers.STORE.warn("--max-state-bytes: the limit was not set: {}", e.getMessage());
+                    ServerLoggers.STORE.warn("--max-state-bytes: the limit was not set: {}", e.getMessage());
                     return;
                 }
             }

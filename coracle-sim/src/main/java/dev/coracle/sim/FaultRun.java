@@ -39,7 +39,7 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
 
     private static final class World {
         private final SimCluster cluster;
-        private final Workload workload;
+        private final SimulatedClientWorkload workload;
         private final Random random;
         private final Long[] ids;
 
@@ -54,7 +54,7 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
             cluster = new SimCluster(
                     seed,
                     storages,
-                    id -> new Register(),
+                    id -> new AppendOnlyStateMachine(),
                     config -> config.snapshotEntries(40)
                             .catchUpEntries(10)
                             .logCacheBytes(logCacheBytes)
@@ -70,7 +70,7 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
             cluster.network().setFaults(shape.nextInt(15), shape.nextInt(15));
             cluster.network().setDelay(100_000, 1_000_000 + shape.nextInt(30_000_000));
             cluster.setStalls(shape.nextInt(8));
-            workload = new Workload(cluster);
+            workload = new SimulatedClientWorkload(cluster);
             random = cluster.random();
         }
 
@@ -106,7 +106,7 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
             workload.checkStates();
             int restores = 0;
             for (long id : ids) {
-                Register register = (Register) cluster.stateMachine(id);
+                AppendOnlyStateMachine register = (AppendOnlyStateMachine) cluster.stateMachine(id);
                 restores += register.restores();
                 Check.that(register.openPins() == 0, "%d pinned states are left", register.openPins());
             }
@@ -115,7 +115,7 @@ public record FaultRun(long trace, int acknowledged, int reads, int restores, Li
                     workload.acknowledgedCount(),
                     workload.readsDone(),
                     restores,
-                    List.copyOf(((Register) cluster.stateMachine(ids[0])).numbers()));
+                    List.copyOf(((AppendOnlyStateMachine) cluster.stateMachine(ids[0])).numbers()));
         }
 
         private void disturb() {

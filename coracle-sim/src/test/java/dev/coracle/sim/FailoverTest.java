@@ -38,7 +38,9 @@ class FailoverTest {
     private void start(long seed, int size, LongPredicate upgraded) {
         starts = 0;
         cluster = new SimCluster(
-                seed, id -> new Register(), config -> config.tickNanos(TICK).fastFailover(upgraded.test(++starts)));
+                seed,
+                id -> new AppendOnlyStateMachine(),
+                config -> config.tickNanos(TICK).fastFailover(upgraded.test(++starts)));
         cluster.network().setDelay(100_000, 1_000_000);
         cluster.startFirst(LongStream.rangeClosed(1, size).boxed().toArray(Long[]::new));
         assertThat(cluster.runUntil(() -> cluster.leader() != 0, 10 * TIMEOUT)).isTrue();
@@ -49,8 +51,8 @@ class FailoverTest {
     }
 
     private void write() {
-        Answer<@Nullable Object> answer = new Answer<>();
-        cluster.node(cluster.leader()).propose(Register.command(++lastNumber, 8), deadline(), answer);
+        OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
+        cluster.node(cluster.leader()).propose(AppendOnlyStateMachine.command(++lastNumber, 8), deadline(), answer);
         assertThat(cluster.runUntil(answer::isDone, TIMEOUT)).isTrue();
     }
 
@@ -59,7 +61,7 @@ class FailoverTest {
     }
 
     private boolean reads(long id, boolean byLease) {
-        Answer<Long> answer = new Answer<>();
+        OutcomeRecordingCallback<Long> answer = new OutcomeRecordingCallback<>();
         if (byLease) {
             cluster.node(id).leaseRead(deadline(), answer);
         } else {
@@ -165,7 +167,7 @@ class FailoverTest {
     void messagesThatADeadLeaderHadSentDoNotPreventIt() {
         start(1, 3);
         cluster.network().setDelay(TICK / 10, TICK / 10);
-        cluster.node(leader).read(deadline(), new Answer<>());
+        cluster.node(leader).read(deadline(), new OutcomeRecordingCallback<>());
         cluster.run(TICK / 20);
         cluster.pause(leader, 10 * TIMEOUT);
         followers().forEach(this::refuse);

@@ -15,29 +15,32 @@ class HangingDiskTest {
     private static final long SECOND = 1_000_000_000;
     private static final long ELECTION_TIMEOUT = 10 * SimCluster.TICK_NANOS;
 
-    private final List<Answer<?>> answers = new ArrayList<>();
+    private final List<OutcomeRecordingCallback<?>> answers = new ArrayList<>();
     private long lastNumber;
     private SimCluster cluster;
     private long leader;
 
     private void start(UnaryOperator<NodeConfig.Builder> settings) {
-        cluster = new SimCluster(23, id -> new Register(), settings);
+        cluster = new SimCluster(23, id -> new AppendOnlyStateMachine(), settings);
         cluster.startFirst(1L, 2L, 3L);
         assertThat(cluster.runUntil(() -> cluster.leader() != 0, 10 * SECOND)).isTrue();
         leader = cluster.leader();
         write(leader);
     }
 
-    private Answer<@Nullable Object> propose(long id) {
-        Answer<@Nullable Object> answer = new Answer<>();
+    private OutcomeRecordingCallback<@Nullable Object> propose(long id) {
+        OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
         cluster.node(id)
-                .propose(Register.command(++lastNumber, 8), cluster.clock().nanoTime() + SECOND, answer);
+                .propose(
+                        AppendOnlyStateMachine.command(++lastNumber, 8),
+                        cluster.clock().nanoTime() + SECOND,
+                        answer);
         answers.add(answer);
         return answer;
     }
 
     private void write(long id) {
-        Answer<@Nullable Object> answer = propose(id);
+        OutcomeRecordingCallback<@Nullable Object> answer = propose(id);
         assertThat(cluster.runUntil(answer::hasEnded, 2 * SECOND)).isTrue();
         assertThat(answer.failure()).isNull();
     }
@@ -52,7 +55,7 @@ class HangingDiskTest {
     }
 
     private void read(long id) {
-        Answer<Long> read = new Answer<>();
+        OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
         cluster.node(id).read(cluster.clock().nanoTime() + SECOND, read);
         assertThat(cluster.runUntil(read::hasEnded, ELECTION_TIMEOUT / 2)).isTrue();
         assertThat(read.failure()).isNull();
@@ -74,12 +77,13 @@ class HangingDiskTest {
     private void recovers() {
         cluster.network().heal();
         cluster.run(3 * SECOND);
-        assertThat(answers).allMatch(Answer::hasEnded);
+        assertThat(answers).allMatch(OutcomeRecordingCallback::hasEnded);
         write(cluster.leader());
         cluster.run(SECOND);
-        List<Long> numbers = ((Register) cluster.stateMachine(leader)).numbers();
+        List<Long> numbers = ((AppendOnlyStateMachine) cluster.stateMachine(leader)).numbers();
         for (long id : others()) {
-            assertThat(((Register) cluster.stateMachine(id)).numbers()).isEqualTo(numbers);
+            assertThat(((AppendOnlyStateMachine) cluster.stateMachine(id)).numbers())
+                    .isEqualTo(numbers);
         }
     }
 
@@ -120,7 +124,7 @@ class HangingDiskTest {
 
     @Test
     void aNodeAloneLeadsOn() {
-        cluster = new SimCluster(23, id -> new Register(), UnaryOperator.identity());
+        cluster = new SimCluster(23, id -> new AppendOnlyStateMachine(), UnaryOperator.identity());
         cluster.startFirst(1L);
         assertThat(cluster.runUntil(() -> cluster.leader() == 1, 10 * SECOND)).isTrue();
         leader = 1;

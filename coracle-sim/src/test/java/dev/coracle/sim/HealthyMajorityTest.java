@@ -47,7 +47,7 @@ class HealthyMajorityTest {
             Nodes nodes = new Nodes(second.ordinal(), 5, HealthyMajorityTest::priorityById);
             fault.hit(nodes, nodes.first);
             second.hit(nodes, nodes.others.get(0));
-            Answer<Object> stuck = nodes.propose(nodes.first);
+            OutcomeRecordingCallback<Object> stuck = nodes.propose(nodes.first);
 
             nodes.writeWithin(10);
 
@@ -194,7 +194,7 @@ class HealthyMajorityTest {
                 ConfChangeTransition.JOINT_IMPLICIT,
                 List.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 4)),
                 Bytes.EMPTY);
-        nodes.cluster.node(nodes.first).changeConfiguration(change, nodes.deadline(), new Answer<>());
+        nodes.cluster.node(nodes.first).changeConfiguration(change, nodes.deadline(), new OutcomeRecordingCallback<>());
 
         nodes.run(6);
 

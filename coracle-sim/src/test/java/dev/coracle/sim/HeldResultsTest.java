@@ -15,21 +15,25 @@ class HeldResultsTest {
 
     @Test
     void resultsLeaveWhileTheirBatchIsApplied() {
-        SimCluster cluster = new SimCluster(17, id -> new Register(), UnaryOperator.identity());
+        SimCluster cluster = new SimCluster(17, id -> new AppendOnlyStateMachine(), UnaryOperator.identity());
         cluster.startFirst(1L);
         assertThat(cluster.runUntil(() -> cluster.leader() != 0, PATIENCE_NANOS))
                 .isTrue();
         List<Long> appliedAtReply = new ArrayList<>();
         for (int i = 1; i <= 100; i++) {
-            cluster.node(1).propose(Register.command(i, 8), cluster.clock().nanoTime() + PATIENCE_NANOS, new Reply<>() {
-                @Override
-                public void done(Object result) {
-                    appliedAtReply.add(((Register) cluster.stateMachine(1)).lastIndex());
-                }
+            cluster.node(1)
+                    .propose(
+                            AppendOnlyStateMachine.command(i, 8),
+                            cluster.clock().nanoTime() + PATIENCE_NANOS,
+                            new Reply<>() {
+                                @Override
+                                public void done(Object result) {
+                                    appliedAtReply.add(((AppendOnlyStateMachine) cluster.stateMachine(1)).lastIndex());
+                                }
 
-                @Override
-                public void failed(Failure failure) {}
-            });
+                                @Override
+                                public void failed(Failure failure) {}
+                            });
         }
         assertThat(cluster.runUntil(() -> appliedAtReply.size() == 100, PATIENCE_NANOS))
                 .isTrue();

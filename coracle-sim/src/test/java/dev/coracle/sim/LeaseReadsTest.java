@@ -30,7 +30,7 @@ class LeaseReadsTest {
     private long lastNumber;
 
     private void start(long seed, Long... ids) {
-        cluster = new SimCluster(seed, id -> new Register(), UnaryOperator.identity());
+        cluster = new SimCluster(seed, id -> new AppendOnlyStateMachine(), UnaryOperator.identity());
         cluster.startFirst(ids);
         assertThat(cluster.runUntil(() -> cluster.leader() != 0, 10 * SECOND)).isTrue();
         leader = cluster.leader();
@@ -41,27 +41,27 @@ class LeaseReadsTest {
         return cluster.clock().nanoTime() + 2 * SECOND;
     }
 
-    private Answer<@Nullable Object> begin(long id) {
-        Answer<@Nullable Object> answer = new Answer<>();
-        cluster.node(id).propose(Register.command(++lastNumber, 8), deadline(), answer);
+    private OutcomeRecordingCallback<@Nullable Object> begin(long id) {
+        OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
+        cluster.node(id).propose(AppendOnlyStateMachine.command(++lastNumber, 8), deadline(), answer);
         return answer;
     }
 
-    private Answer<@Nullable Object> write(long id) {
-        Answer<@Nullable Object> answer = begin(id);
+    private OutcomeRecordingCallback<@Nullable Object> write(long id) {
+        OutcomeRecordingCallback<@Nullable Object> answer = begin(id);
         assertThat(cluster.runUntil(answer::hasEnded, 3 * SECOND)).isTrue();
         return answer;
     }
 
-    private Answer<Long> leaseRead(long id) {
-        Answer<Long> answer = new Answer<>();
+    private OutcomeRecordingCallback<Long> leaseRead(long id) {
+        OutcomeRecordingCallback<Long> answer = new OutcomeRecordingCallback<>();
         cluster.node(id).leaseRead(deadline(), answer);
         return answer;
     }
 
     /** Has a quorum confirm that the leader leads, so that it has a lease. */
     private void beginLease() {
-        Answer<Long> read = new Answer<>();
+        OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
         cluster.node(leader).read(deadline(), read);
         assertThat(cluster.runUntil(read::isDone, SECOND)).isTrue();
     }
@@ -96,11 +96,11 @@ class LeaseReadsTest {
         start(1, 1L, 2L, 3L);
         beginLease();
         cluster.network().isolate(leader);
-        Answer<Long> read = leaseRead(leader);
+        OutcomeRecordingCallback<Long> read = leaseRead(leader);
         assertThat(cluster.runUntil(read::hasEnded, LEASE / 3)).isTrue();
-        assertThat(read.result()).isEqualTo(((Register) cluster.stateMachine(leader)).lastIndex());
+        assertThat(read.result()).isEqualTo(((AppendOnlyStateMachine) cluster.stateMachine(leader)).lastIndex());
         cluster.run(LEASE);
-        Answer<Long> late = leaseRead(leader);
+        OutcomeRecordingCallback<Long> late = leaseRead(leader);
         assertThat(cluster.runUntil(late::isDone, TIMEOUT)).isFalse();
     }
 
@@ -113,7 +113,7 @@ class LeaseReadsTest {
         cluster.network().isolate(leader);
         assertThat(cluster.clock().nanoTime() - begin).isBetween(6 * TICK, LEASE);
         cluster.run(TICK);
-        Answer<Long> read = leaseRead(leader);
+        OutcomeRecordingCallback<Long> read = leaseRead(leader);
         assertThat(cluster.runUntil(read::isDone, LEASE)).isFalse();
     }
 
@@ -124,13 +124,13 @@ class LeaseReadsTest {
         cluster.network().setDelay(TICK, TICK);
         beginLease();
         for (long end = cluster.clock().nanoTime() + SECOND; cluster.clock().nanoTime() - end < 0; ) {
-            Answer<Long> read = leaseRead(leader);
+            OutcomeRecordingCallback<Long> read = leaseRead(leader);
             assertThat(cluster.runUntil(read::isDone, TICK))
                     .as("done without a round")
                     .isTrue();
         }
         cluster.network().isolate(leader);
-        Answer<Long> read = leaseRead(leader);
+        OutcomeRecordingCallback<Long> read = leaseRead(leader);
         assertThat(cluster.runUntil(read::isDone, LEASE / 3)).isTrue();
     }
 
@@ -144,11 +144,11 @@ class LeaseReadsTest {
                 cut(leader, id);
             }
         }
-        Answer<Long> read = leaseRead(asking);
+        OutcomeRecordingCallback<Long> read = leaseRead(asking);
         assertThat(cluster.runUntil(read::isDone, LEASE / 2)).isTrue();
-        assertThat(read.result()).isEqualTo(((Register) cluster.stateMachine(asking)).lastIndex());
+        assertThat(read.result()).isEqualTo(((AppendOnlyStateMachine) cluster.stateMachine(asking)).lastIndex());
         cluster.run(LEASE);
-        Answer<Long> late = leaseRead(asking);
+        OutcomeRecordingCallback<Long> late = leaseRead(asking);
         assertThat(cluster.runUntil(late::isDone, TIMEOUT / 4)).isFalse();
     }
 
@@ -166,7 +166,7 @@ class LeaseReadsTest {
         RaftNode paused = cluster.node(old);
         assertThat(paused.view().role()).isEqualTo(RoleName.LEADER);
         // Asked as it goes on, in a turn that began before the pause.
-        Answer<Long> read = leaseRead(old);
+        OutcomeRecordingCallback<Long> read = leaseRead(old);
         turn(paused, before);
         assertThat(read.isDone()).as("in the turn that was under way").isFalse();
         turn(paused, cluster.clock().nanoTime());
@@ -185,14 +185,14 @@ class LeaseReadsTest {
                 cluster.network().cutLink(id, leader);
             }
         }
-        cluster.node(leader).transferLeadership(target, deadline(), new Answer<>());
+        cluster.node(leader).transferLeadership(target, deadline(), new OutcomeRecordingCallback<>());
         assertThat(cluster.runUntil(() -> cluster.leader() == target, LEASE)).isTrue();
-        Answer<@Nullable Object> written = begin(target);
+        OutcomeRecordingCallback<@Nullable Object> written = begin(target);
         assertThat(cluster.runUntil(written::isDone, LEASE)).isTrue();
         assertThat(cluster.clock().nanoTime() - begin)
                 .as("the lease would still hold")
                 .isLessThan(LEASE);
-        Answer<Long> read = leaseRead(leader);
+        OutcomeRecordingCallback<Long> read = leaseRead(leader);
         assertThat(cluster.runUntil(read::isDone, TIMEOUT)).isFalse();
     }
 
@@ -202,7 +202,7 @@ class LeaseReadsTest {
         long target = other(leader);
         cluster.run(TIMEOUT);
         cluster.network().cutLink(leader, target);
-        Answer<Long> transfer = new Answer<>();
+        OutcomeRecordingCallback<Long> transfer = new OutcomeRecordingCallback<>();
         cluster.node(leader).transferLeadership(target, deadline(), transfer);
         assertThat(cluster.runUntil(transfer::hasEnded, SECOND)).isTrue();
         cluster.network().heal();
@@ -210,7 +210,7 @@ class LeaseReadsTest {
         // What was sent may be on its way still.
         beginLease();
         cluster.network().isolate(leader);
-        Answer<Long> read = leaseRead(leader);
+        OutcomeRecordingCallback<Long> read = leaseRead(leader);
         assertThat(cluster.runUntil(read::isDone, LEASE)).isFalse();
     }
 
@@ -219,13 +219,13 @@ class LeaseReadsTest {
         start(7, 1L, 2L, 3L);
         beginLease();
         long begin = cluster.clock().nanoTime();
-        Answer<ConfState> change = new Answer<>();
+        OutcomeRecordingCallback<ConfState> change = new OutcomeRecordingCallback<>();
         cluster.node(leader)
                 .changeConfiguration(
                         ConfChangeV2.of(new ConfChangeSingle(ConfChangeType.ADD_LEARNER_NODE, 4)), deadline(), change);
         assertThat(cluster.runUntil(change::isDone, LEASE / 2)).isTrue();
         cluster.network().isolate(leader);
-        Answer<Long> read = leaseRead(leader);
+        OutcomeRecordingCallback<Long> read = leaseRead(leader);
         assertThat(cluster.clock().nanoTime() - begin)
                 .as("the lease would still hold")
                 .isLessThan(LEASE);
@@ -255,7 +255,7 @@ class LeaseReadsTest {
             cluster.network().heal();
             cluster.network().isolate(leader);
             long seen = 0;
-            Answer<@Nullable Object> written = null;
+            OutcomeRecordingCallback<@Nullable Object> written = null;
             for (long end = cluster.clock().nanoTime() + 3 * TIMEOUT;
                     cluster.clock().nanoTime() - end < 0; ) {
                 if (written == null && cluster.node(rival).view().role() == RoleName.LEADER) {
@@ -264,7 +264,7 @@ class LeaseReadsTest {
                 if (written != null && written.isDone()) {
                     seen = (Long) written.result();
                 }
-                Answer<Long> read = leaseRead(leader);
+                OutcomeRecordingCallback<Long> read = leaseRead(leader);
                 long atLeast = seen;
                 cluster.step();
                 if (read.isDone()) {
@@ -283,14 +283,14 @@ class LeaseReadsTest {
         start(8, 1L, 2L, 3L);
         cluster.run(TIMEOUT);
         long follower = other(leader);
-        Answer<Boolean> refused = new Answer<>();
+        OutcomeRecordingCallback<Boolean> refused = new OutcomeRecordingCallback<>();
         cluster.node(follower).campaign(deadline(), refused);
         assertThat(cluster.runUntil(refused::isDone, SECOND)).isTrue();
         assertThat(refused.result()).isFalse();
         cluster.crash(follower);
         cluster.network().isolate(leader);
         cluster.restart(follower);
-        Answer<Boolean> forgotten = new Answer<>();
+        OutcomeRecordingCallback<Boolean> forgotten = new OutcomeRecordingCallback<>();
         cluster.node(follower).campaign(deadline(), forgotten);
         assertThat(cluster.runUntil(forgotten::isDone, SECOND)).isTrue();
         assertThat(forgotten.result()).isFalse();
@@ -309,7 +309,7 @@ class LeaseReadsTest {
         RaftNode node = cluster.node(follower);
         turn(node, cluster.clock().nanoTime());
         long term = node.view().term();
-        Answer<Boolean> forgotten = new Answer<>();
+        OutcomeRecordingCallback<Boolean> forgotten = new OutcomeRecordingCallback<>();
         node.forgetLeader(deadline(), forgotten);
         turn(node, cluster.clock().nanoTime());
         assertThat(forgotten.result()).isTrue();
@@ -327,7 +327,7 @@ class LeaseReadsTest {
         cluster.restart(1);
         assertThat(cluster.runUntil(() -> cluster.node(1).view().applied() > 0, TIMEOUT / 2))
                 .isTrue();
-        Answer<Boolean> campaign = new Answer<>();
+        OutcomeRecordingCallback<Boolean> campaign = new OutcomeRecordingCallback<>();
         cluster.node(1).campaign(deadline(), campaign);
         assertThat(cluster.runUntil(campaign::isDone, SECOND)).isTrue();
         assertThat(campaign.result()).isTrue();

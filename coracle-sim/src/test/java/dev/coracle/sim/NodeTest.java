@@ -43,7 +43,7 @@ class NodeTest {
     private long lastNumber;
 
     private static SimCluster cluster(UnaryOperator<NodeConfig.Builder> settings, Long... ids) {
-        SimCluster cluster = new SimCluster(17, id -> new Register(), settings);
+        SimCluster cluster = new SimCluster(17, id -> new AppendOnlyStateMachine(), settings);
         cluster.startFirst(ids);
         return cluster;
     }
@@ -63,39 +63,40 @@ class NodeTest {
         return cluster.clock().nanoTime() + nanos;
     }
 
-    private Answer<@Nullable Object> propose(SimCluster cluster, long id) {
-        Answer<@Nullable Object> answer = new Answer<>();
-        cluster.node(id).propose(Register.command(++lastNumber, 8), deadline(cluster, SECOND), answer);
+    private OutcomeRecordingCallback<@Nullable Object> propose(SimCluster cluster, long id) {
+        OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
+        cluster.node(id).propose(AppendOnlyStateMachine.command(++lastNumber, 8), deadline(cluster, SECOND), answer);
         return answer;
     }
 
     private void proposeAndWait(SimCluster cluster, int count) {
         for (int i = 0; i < count; i++) {
-            Answer<@Nullable Object> answer = propose(cluster, cluster.leader());
+            OutcomeRecordingCallback<@Nullable Object> answer = propose(cluster, cluster.leader());
             assertThat(cluster.runUntil(answer::hasEnded, 2 * SECOND)).isTrue();
             assertThat(answer.failure()).isNull();
         }
     }
 
-    private static <T> T await(SimCluster cluster, Answer<T> answer) {
+    private static <T> T await(SimCluster cluster, OutcomeRecordingCallback<T> answer) {
         assertThat(cluster.runUntil(answer::hasEnded, 20 * SECOND)).as("an end").isTrue();
         assertThat(answer.failure()).isNull();
         return answer.result();
     }
 
-    private static <T extends @Nullable Object> Failure awaitFailure(SimCluster cluster, Answer<T> answer) {
+    private static <T extends @Nullable Object> Failure awaitFailure(
+            SimCluster cluster, OutcomeRecordingCallback<T> answer) {
         assertThat(cluster.runUntil(answer::hasEnded, 20 * SECOND)).as("an end").isTrue();
         Failure failure = answer.failure();
         assertThat(failure).isNotNull();
         return failure;
     }
 
-    private static Register register(SimCluster cluster, long id) {
-        return (Register) cluster.stateMachine(id);
+    private static AppendOnlyStateMachine register(SimCluster cluster, long id) {
+        return (AppendOnlyStateMachine) cluster.stateMachine(id);
     }
 
     private static NodeStatus status(SimCluster cluster, long id) {
-        Answer<NodeStatus> answer = new Answer<>();
+        OutcomeRecordingCallback<NodeStatus> answer = new OutcomeRecordingCallback<>();
         cluster.node(id).status(deadline(cluster, SECOND), answer);
         return await(cluster, answer);
     }
@@ -113,7 +114,7 @@ class NodeTest {
     void aProposalIsDoneWithWhatTheStateMachineReturned() {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
-        Answer<@Nullable Object> answer = propose(cluster, leader);
+        OutcomeRecordingCallback<@Nullable Object> answer = propose(cluster, leader);
         // Three configuration entries of the start, the leader's empty one, then this.
         assertThat(await(cluster, answer)).isEqualTo(5L);
         assertThat(cluster.runUntil(
@@ -127,7 +128,7 @@ class NodeTest {
         long leader = electLeader(cluster);
         assertThat(leader).isEqualTo(7);
         proposeAndWait(cluster, 3);
-        Answer<Long> read = new Answer<>();
+        OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
         cluster.node(7).read(deadline(cluster, SECOND), read);
         assertThat(await(cluster, read)).isEqualTo(register(cluster, 7).lastIndex());
     }
@@ -146,9 +147,9 @@ class NodeTest {
     @Test
     void aProposalWaitsForALeaderUntilItsDeadline() {
         SimCluster cluster = cluster(1L, 2L, 3L);
-        Answer<@Nullable Object> early = propose(cluster, 1);
-        Answer<@Nullable Object> tooEarly = new Answer<>();
-        cluster.node(1).propose(Register.command(99, 8), deadline(cluster, 20_000_000), tooEarly);
+        OutcomeRecordingCallback<@Nullable Object> early = propose(cluster, 1);
+        OutcomeRecordingCallback<@Nullable Object> tooEarly = new OutcomeRecordingCallback<>();
+        cluster.node(1).propose(AppendOnlyStateMachine.command(99, 8), deadline(cluster, 20_000_000), tooEarly);
         assertThat(awaitFailure(cluster, tooEarly).kind()).isEqualTo(Failure.Kind.NO_LEADER);
         long leader = electLeader(cluster);
         cluster.runUntil(early::hasEnded, SECOND);
@@ -165,10 +166,10 @@ class NodeTest {
         long leader = electLeader(cluster);
         proposeAndWait(cluster, 1);
         cluster.network().isolate(leader);
-        Answer<@Nullable Object> soon = new Answer<>();
-        cluster.node(leader).propose(Register.command(100, 8), deadline(cluster, 50_000_000), soon);
-        Answer<@Nullable Object> late = new Answer<>();
-        cluster.node(leader).propose(Register.command(101, 8), deadline(cluster, SECOND), late);
+        OutcomeRecordingCallback<@Nullable Object> soon = new OutcomeRecordingCallback<>();
+        cluster.node(leader).propose(AppendOnlyStateMachine.command(100, 8), deadline(cluster, 50_000_000), soon);
+        OutcomeRecordingCallback<@Nullable Object> late = new OutcomeRecordingCallback<>();
+        cluster.node(leader).propose(AppendOnlyStateMachine.command(101, 8), deadline(cluster, SECOND), late);
         assertThat(awaitFailure(cluster, soon).kind()).isEqualTo(Failure.Kind.TIMED_OUT);
         Failure failure = awaitFailure(cluster, late);
         assertThat(cluster.node(leader).view().role()).isNotEqualTo(RoleName.LEADER);
@@ -182,8 +183,8 @@ class NodeTest {
         long old = electLeader(cluster);
         proposeAndWait(cluster, 1);
         cluster.network().isolate(old);
-        Answer<@Nullable Object> answer = new Answer<>();
-        cluster.node(old).propose(Register.command(100, 8), deadline(cluster, 20 * SECOND), answer);
+        OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
+        cluster.node(old).propose(AppendOnlyStateMachine.command(100, 8), deadline(cluster, 20 * SECOND), answer);
         assertThat(cluster.runUntil(() -> cluster.leader() != old && cluster.leader() != 0, 5 * SECOND))
                 .isTrue();
         proposeAndWait(cluster, 3);
@@ -197,8 +198,8 @@ class NodeTest {
         long old = electLeader(cluster);
         proposeAndWait(cluster, 1);
         cluster.network().isolate(old);
-        Answer<@Nullable Object> answer = new Answer<>();
-        cluster.node(old).propose(Register.command(100, 8), deadline(cluster, 20 * SECOND), answer);
+        OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
+        cluster.node(old).propose(AppendOnlyStateMachine.command(100, 8), deadline(cluster, 20 * SECOND), answer);
         assertThat(cluster.runUntil(() -> cluster.leader() != old && cluster.leader() != 0, 5 * SECOND))
                 .isTrue();
         proposeAndWait(cluster, 30);
@@ -212,20 +213,20 @@ class NodeTest {
         SimCluster cluster = cluster(
                 config -> config.requestCapacity(4).maxPendingBytes(2_000).maxProposalBytes(1_000), 1L, 2L, 3L);
         long leader = electLeader(cluster);
-        List<Answer<@Nullable Object>> answers = new ArrayList<>();
+        List<OutcomeRecordingCallback<@Nullable Object>> answers = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
             answers.add(propose(cluster, leader));
         }
         // Four fit into the queue; the others know at once.
         assertThat(answers)
-                .filteredOn(Answer::hasEnded)
+                .filteredOn(OutcomeRecordingCallback::hasEnded)
                 .hasSize(6)
                 .allMatch(answer -> answer.kind() == Failure.Kind.OVERLOADED);
         cluster.run(SECOND);
-        assertThat(answers).filteredOn(Answer::isDone).hasSize(4);
+        assertThat(answers).filteredOn(OutcomeRecordingCallback::isDone).hasSize(4);
 
-        Answer<@Nullable Object> large = new Answer<>();
-        Answer<@Nullable Object> second = new Answer<>();
+        OutcomeRecordingCallback<@Nullable Object> large = new OutcomeRecordingCallback<>();
+        OutcomeRecordingCallback<@Nullable Object> second = new OutcomeRecordingCallback<>();
         cluster.node(leader).propose(new byte[1_000], deadline(cluster, SECOND), large);
         cluster.node(leader).propose(new byte[1_000], deadline(cluster, SECOND), second);
         assertThat(second.kind()).isEqualTo(Failure.Kind.OVERLOADED);
@@ -240,7 +241,7 @@ class NodeTest {
     void aProposalThatIsTooLargeIsRefused() {
         SimCluster cluster = cluster(config -> config.maxProposalBytes(100), 1L);
         electLeader(cluster);
-        Answer<@Nullable Object> answer = new Answer<>();
+        OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
         cluster.node(1).propose(new byte[101], deadline(cluster, SECOND), answer);
         assertThat(answer.kind()).isEqualTo(Failure.Kind.TOO_LARGE);
         assertThat(answer.failure().text()).contains("101", "maxProposalBytes 100");
@@ -263,11 +264,11 @@ class NodeTest {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
         cluster.network().isolate(leader);
-        Answer<@Nullable Object> inLog = propose(cluster, leader);
-        Answer<Long> read = new Answer<>();
+        OutcomeRecordingCallback<@Nullable Object> inLog = propose(cluster, leader);
+        OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
         cluster.node(leader).read(deadline(cluster, SECOND), read);
         cluster.run(20_000_000);
-        Answer<@Nullable Object> queued = propose(cluster, leader);
+        OutcomeRecordingCallback<@Nullable Object> queued = propose(cluster, leader);
         cluster.node(leader).close();
         cluster.run(20_000_000);
         assertThat(inLog.kind()).isEqualTo(Failure.Kind.UNKNOWN);
@@ -288,7 +289,7 @@ class NodeTest {
         // Until nothing is left to be written but the proposal.
         cluster.run(SECOND / 2);
         cluster.log(leader).breakDown();
-        Answer<@Nullable Object> answer = propose(cluster, leader);
+        OutcomeRecordingCallback<@Nullable Object> answer = propose(cluster, leader);
         assertThat(awaitFailure(cluster, answer).kind()).isEqualTo(Failure.Kind.UNKNOWN);
         assertThat(heard).singleElement().isInstanceOf(StorageException.class);
         assertThat(cluster.node(leader).hasStopped()).isTrue();
@@ -318,7 +319,7 @@ class NodeTest {
                 UnaryOperator.identity());
         cluster.startFirst(1L);
         electLeader(cluster);
-        Answer<@Nullable Object> answer = propose(cluster, 1);
+        OutcomeRecordingCallback<@Nullable Object> answer = propose(cluster, 1);
         assertThat(awaitFailure(cluster, answer).kind()).isEqualTo(Failure.Kind.UNKNOWN);
         assertThat(cluster.node(1).failure()).hasMessageStartingWith("cannot apply");
     }
@@ -386,7 +387,7 @@ class NodeTest {
     @Test
     void aFirstStartThatIsCutOffIsBegunAgain() {
         for (long seed = 1; seed <= 40; seed++) {
-            SimCluster cluster = new SimCluster(seed, id -> new Register(), UnaryOperator.identity());
+            SimCluster cluster = new SimCluster(seed, id -> new AppendOnlyStateMachine(), UnaryOperator.identity());
             cluster.startFirst(1L, 2L, 3L);
             for (long id : cluster.ids()) {
                 cluster.log(id).crashAfter((int) (seed % 5));
@@ -490,13 +491,13 @@ class NodeTest {
     @Test
     void aSnapshotOnRequestIsDurableAndOldOnesGo() {
         SimCluster cluster = cluster(config -> config.keptSnapshots(2).catchUpEntries(0), 1L);
-        Answer<SnapshotMetadata> tooEarly = new Answer<>();
+        OutcomeRecordingCallback<SnapshotMetadata> tooEarly = new OutcomeRecordingCallback<>();
         cluster.node(1).snapshot(deadline(cluster, SECOND), tooEarly);
         electLeader(cluster);
         for (int i = 0; i < 4; i++) {
             proposeAndWait(cluster, 3);
-            Answer<SnapshotMetadata> answer = new Answer<>();
-            Answer<SnapshotMetadata> companion = new Answer<>();
+            OutcomeRecordingCallback<SnapshotMetadata> answer = new OutcomeRecordingCallback<>();
+            OutcomeRecordingCallback<SnapshotMetadata> companion = new OutcomeRecordingCallback<>();
             cluster.node(1).snapshot(deadline(cluster, SECOND), answer);
             cluster.node(1).snapshot(deadline(cluster, SECOND), companion);
             SnapshotMetadata taken = await(cluster, answer);
@@ -511,7 +512,7 @@ class NodeTest {
         cluster.run(SECOND / 10);
         assertThat(cluster.snapshots(1).list(0)).hasSize(2);
         assertThat(register(cluster, 1).openPins()).isZero();
-        Answer<SnapshotMetadata> again = new Answer<>();
+        OutcomeRecordingCallback<SnapshotMetadata> again = new OutcomeRecordingCallback<>();
         cluster.node(1).snapshot(deadline(cluster, SECOND), again);
         assertThat(await(cluster, again)).isEqualTo(status(cluster, 1).snapshot());
     }
@@ -599,7 +600,7 @@ class NodeTest {
         electLeader(cluster);
         cluster.snapshots(1).setFull(true);
         proposeAndWait(cluster, 3);
-        Answer<SnapshotMetadata> answer = new Answer<>();
+        OutcomeRecordingCallback<SnapshotMetadata> answer = new OutcomeRecordingCallback<>();
         cluster.node(1).snapshot(deadline(cluster, SECOND), answer);
         Failure failure = awaitFailure(cluster, answer);
         assertThat(failure.kind()).isEqualTo(Failure.Kind.SNAPSHOT_FAILED);
@@ -621,7 +622,7 @@ class NodeTest {
         for (int i = 1; i <= 20; i++) {
             proposeAndWait(cluster, 1);
             int written = i;
-            Answer<Long> read = new Answer<>() {
+            OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>() {
                 @Override
                 public void done(Long index) {
                     super.done(index);
@@ -640,8 +641,8 @@ class NodeTest {
         long old = electLeader(cluster);
         proposeAndWait(cluster, 1);
         cluster.network().isolate(old);
-        Answer<Long> read = new Answer<>();
-        Answer<Long> stale = new Answer<>();
+        OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
+        OutcomeRecordingCallback<Long> stale = new OutcomeRecordingCallback<>();
         cluster.node(old).read(deadline(cluster, SECOND), read);
         cluster.node(old).staleRead(deadline(cluster, SECOND), stale);
         assertThat(await(cluster, stale)).isEqualTo(register(cluster, old).lastIndex());
@@ -656,7 +657,7 @@ class NodeTest {
         proposeAndWait(cluster, 1);
         cluster.run(SECOND / 10);
         cluster.network().cutLink(follower, cluster.leader());
-        Answer<Long> read = new Answer<>();
+        OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
         cluster.node(follower).read(deadline(cluster, 5 * SECOND), read);
         cluster.run(30_000_000);
         assertThat(read.hasEnded()).isFalse();
@@ -672,7 +673,7 @@ class NodeTest {
         long leader = electLeader(cluster);
         proposeAndWait(cluster, 1);
         long target = follower(cluster);
-        Answer<Long> answer = new Answer<>();
+        OutcomeRecordingCallback<Long> answer = new OutcomeRecordingCallback<>();
         cluster.node(leader).transferLeadership(target, deadline(cluster, SECOND), answer);
         assertThat(await(cluster, answer)).isEqualTo(target);
         assertThat(cluster.leader()).isEqualTo(target);
@@ -685,11 +686,11 @@ class NodeTest {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
         proposeAndWait(cluster, 1);
-        Answer<@Nullable Object> first = propose(cluster, leader);
+        OutcomeRecordingCallback<@Nullable Object> first = propose(cluster, leader);
         cluster.run(50_000);
-        Answer<@Nullable Object> second = propose(cluster, leader);
+        OutcomeRecordingCallback<@Nullable Object> second = propose(cluster, leader);
         cluster.run(50_000);
-        Answer<Long> transfer = new Answer<>();
+        OutcomeRecordingCallback<Long> transfer = new OutcomeRecordingCallback<>();
         cluster.node(leader).transferLeadership(follower(cluster), deadline(cluster, SECOND), transfer);
         await(cluster, transfer);
         await(cluster, first);
@@ -716,7 +717,7 @@ class NodeTest {
         started.set(cluster);
         electLeader(cluster);
         long term = cluster.node(1).view().term();
-        Answer<Long> answer = new Answer<>() {
+        OutcomeRecordingCallback<Long> answer = new OutcomeRecordingCallback<>() {
             @Override
             public void done(Long next) {
                 super.done(next);
@@ -755,12 +756,12 @@ class NodeTest {
         long target = follower(cluster);
         cluster.crash(target);
         proposeAndWait(cluster, 1);
-        Answer<Long> toDead = new Answer<>();
+        OutcomeRecordingCallback<Long> toDead = new OutcomeRecordingCallback<>();
         cluster.node(leader).transferLeadership(target, deadline(cluster, 5 * SECOND), toDead);
         cluster.run(10_000_000);
         assertThat(awaitFailure(cluster, propose(cluster, leader)).kind()).isEqualTo(Failure.Kind.TRANSFERRING);
         assertThat(awaitFailure(cluster, toDead).kind()).isEqualTo(Failure.Kind.REFUSED_TRANSFER);
-        Answer<Long> toUnknown = new Answer<>();
+        OutcomeRecordingCallback<Long> toUnknown = new OutcomeRecordingCallback<>();
         cluster.node(leader).transferLeadership(99, deadline(cluster, 5 * SECOND), toUnknown);
         assertThat(awaitFailure(cluster, toUnknown).kind()).isEqualTo(Failure.Kind.REFUSED_TRANSFER);
         proposeAndWait(cluster, 1);
@@ -771,10 +772,10 @@ class NodeTest {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
         long term = cluster.node(leader).view().term();
-        Answer<Long> other = new Answer<>();
+        OutcomeRecordingCallback<Long> other = new OutcomeRecordingCallback<>();
         cluster.node(leader).stepDown(term - 1, deadline(cluster, SECOND), other);
         assertThat(awaitFailure(cluster, other).kind()).isEqualTo(Failure.Kind.NOT_LEADER);
-        Answer<Long> own = new Answer<>();
+        OutcomeRecordingCallback<Long> own = new OutcomeRecordingCallback<>();
         cluster.node(leader).stepDown(term, deadline(cluster, SECOND), own);
         assertThat(await(cluster, own)).isEqualTo(term + 1);
         assertThat(cluster.node(leader).view().role()).isEqualTo(RoleName.FOLLOWER);
@@ -789,7 +790,7 @@ class NodeTest {
         proposeAndWait(cluster, 1);
         long wanted = follower(cluster);
         cluster.run(SECOND / 10);
-        Answer<Boolean> answer = new Answer<>();
+        OutcomeRecordingCallback<Boolean> answer = new OutcomeRecordingCallback<>();
         cluster.node(wanted).campaign(deadline(cluster, SECOND), answer);
         assertThat(await(cluster, answer)).isTrue();
         assertThat(cluster.runUntil(() -> cluster.leader() == wanted, SECOND)).isTrue();
@@ -808,12 +809,12 @@ class NodeTest {
             long other = wanted % 3 + 1;
             cluster.network().isolate(leader);
             if (forgets) {
-                Answer<Boolean> forgotten = new Answer<>();
+                OutcomeRecordingCallback<Boolean> forgotten = new OutcomeRecordingCallback<>();
                 cluster.node(other).forgetLeader(deadline(cluster, SECOND), forgotten);
                 assertThat(await(cluster, forgotten)).isTrue();
                 assertThat(cluster.node(other).view().leader()).isEqualTo(RawNode.NONE);
             }
-            cluster.node(wanted).campaign(deadline(cluster, SECOND), new Answer<>());
+            cluster.node(wanted).campaign(deadline(cluster, SECOND), new OutcomeRecordingCallback<>());
             assertThat(cluster.runUntil(() -> cluster.leader() == wanted, 5 * SimCluster.TICK_NANOS))
                     .as("elected within half an election timeout, if the other one forgets: %s", forgets)
                     .isEqualTo(forgets);
@@ -823,15 +824,15 @@ class NodeTest {
     @Test
     void whoLeadsOrKnowsNoLeaderHasNoneToForget() {
         SimCluster cluster = cluster(1L, 2L, 3L);
-        Answer<Boolean> before = new Answer<>();
+        OutcomeRecordingCallback<Boolean> before = new OutcomeRecordingCallback<>();
         cluster.node(1).forgetLeader(deadline(cluster, SECOND), before);
         assertThat(await(cluster, before)).isFalse();
         long leader = electLeader(cluster);
-        Answer<Boolean> ofLeader = new Answer<>();
+        OutcomeRecordingCallback<Boolean> ofLeader = new OutcomeRecordingCallback<>();
         cluster.node(leader).forgetLeader(deadline(cluster, SECOND), ofLeader);
         assertThat(await(cluster, ofLeader)).isFalse();
         long follower = follower(cluster);
-        Answer<Boolean> ofFollower = new Answer<>();
+        OutcomeRecordingCallback<Boolean> ofFollower = new OutcomeRecordingCallback<>();
         cluster.node(follower).forgetLeader(deadline(cluster, SECOND), ofFollower);
         assertThat(await(cluster, ofFollower)).isTrue();
         // Until the next word of it.
@@ -842,8 +843,8 @@ class NodeTest {
 
     // ---- configuration
 
-    private static Answer<ConfState> change(SimCluster cluster, ConfChangeV2 change) {
-        Answer<ConfState> answer = new Answer<>();
+    private static OutcomeRecordingCallback<ConfState> change(SimCluster cluster, ConfChangeV2 change) {
+        OutcomeRecordingCallback<ConfState> answer = new OutcomeRecordingCallback<>();
         cluster.node(cluster.leader()).changeConfiguration(change, deadline(cluster, 5 * SECOND), answer);
         return answer;
     }
@@ -918,8 +919,8 @@ class NodeTest {
         SimCluster cluster = cluster(1L, 2L, 3L);
         long leader = electLeader(cluster);
         proposeAndWait(cluster, 1);
-        Answer<ConfState> first = change(cluster, single(ConfChangeType.ADD_LEARNER_NODE, 9));
-        Answer<ConfState> second = change(cluster, single(ConfChangeType.ADD_LEARNER_NODE, 8));
+        OutcomeRecordingCallback<ConfState> first = change(cluster, single(ConfChangeType.ADD_LEARNER_NODE, 9));
+        OutcomeRecordingCallback<ConfState> second = change(cluster, single(ConfChangeType.ADD_LEARNER_NODE, 8));
         assertThat(awaitFailure(cluster, second).kind()).isEqualTo(Failure.Kind.CHANGE_PENDING);
         ConfState after = await(cluster, first);
         assertThat(after.learners()).containsExactly(9L);
@@ -956,7 +957,7 @@ class NodeTest {
         SimCluster cluster = cluster(1L, 2L, 3L);
         electLeader(cluster);
         proposeAndWait(cluster, 1);
-        Answer<ConfState> answer = new Answer<>();
+        OutcomeRecordingCallback<ConfState> answer = new OutcomeRecordingCallback<>();
         cluster.node(cluster.leader())
                 .changeConfiguration(
                         new ConfChange(ConfChangeType.ADD_LEARNER_NODE, 6), deadline(cluster, SECOND), answer);
@@ -993,7 +994,7 @@ class NodeTest {
         long leader = electLeader(cluster);
         proposeAndWait(cluster, 1);
         cluster.stallDisk(leader, 3 * SECOND);
-        List<Answer<@Nullable Object>> answers = new ArrayList<>();
+        List<OutcomeRecordingCallback<@Nullable Object>> answers = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             answers.add(propose(cluster, leader));
             cluster.step();
@@ -1002,7 +1003,7 @@ class NodeTest {
                 .as("the others elect a leader")
                 .isTrue();
         cluster.run(4 * SECOND);
-        assertThat(answers).allMatch(Answer::hasEnded);
+        assertThat(answers).allMatch(OutcomeRecordingCallback::hasEnded);
         electLeader(cluster);
         proposeAndWait(cluster, 1);
     }
@@ -1015,7 +1016,8 @@ class NodeTest {
         cluster.run(SECOND);
         long target = follower(cluster);
         cluster.stallDisk(target, 6 * SimCluster.TICK_NANOS);
-        cluster.node(leader).transferLeadership(target, deadline(cluster, SECOND), new Answer<Long>());
+        cluster.node(leader)
+                .transferLeadership(target, deadline(cluster, SECOND), new OutcomeRecordingCallback<Long>());
         cluster.run(5 * SimCluster.TICK_NANOS);
         assertThat(cluster.node(target).view().role()).isEqualTo(RoleName.CANDIDATE);
         assertThat(cluster.node(leader).view().term())
@@ -1030,7 +1032,7 @@ class NodeTest {
         SimCluster cluster = cluster(1L, 2L, 5_000L);
         long leader = electLeader(cluster);
         if (leader == 5_000) {
-            cluster.node(leader).transferLeadership(1, deadline(cluster, SECOND), new Answer<Long>());
+            cluster.node(leader).transferLeadership(1, deadline(cluster, SECOND), new OutcomeRecordingCallback<Long>());
             assertThat(cluster.runUntil(() -> cluster.leader() == 1, SECOND)).isTrue();
         }
         proposeAndWait(cluster, 1);
@@ -1051,8 +1053,8 @@ class NodeTest {
     void aNodeIsNotMadeOverALogThatCannotHoldItsProposals() {
         SimLogStore log = new SimLogStore(new SimSnapshotStore());
         log.setMaxEntryBytes(1_000);
-        SimCluster cluster =
-                new SimCluster(17, id -> log, id -> new Register(), config -> config.maxProposalBytes(1_001));
+        SimCluster cluster = new SimCluster(
+                17, id -> log, id -> new AppendOnlyStateMachine(), config -> config.maxProposalBytes(1_001));
         assertThatThrownBy(() -> cluster.startFirst(1L))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage("maxProposalBytes: 1001 must not exceed the maxEntryBytes of the log, 1000");
@@ -1063,8 +1065,8 @@ class NodeTest {
         SimCluster cluster = cluster(config -> config.maxProposalBytes(1_000), 1L);
         long leader = electLeader(cluster);
         Bytes context = Bytes.of(new byte[1_000]);
-        Answer<ConfState> older = new Answer<>();
-        Answer<ConfState> newer = new Answer<>();
+        OutcomeRecordingCallback<ConfState> older = new OutcomeRecordingCallback<>();
+        OutcomeRecordingCallback<ConfState> newer = new OutcomeRecordingCallback<>();
         ConfChange change = new ConfChange(0, ConfChangeType.ADD_NODE, 2, context);
         cluster.node(leader).changeConfiguration(change, deadline(cluster, SECOND), older);
         cluster.node(leader).changeConfiguration(change.asV2(), deadline(cluster, SECOND), newer);

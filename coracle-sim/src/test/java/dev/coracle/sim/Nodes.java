@@ -23,7 +23,7 @@ final class Nodes {
     final List<Long> others;
 
     Nodes(long seed, int size, UnaryOperator<NodeConfig.Builder> settings) {
-        cluster = new SimCluster(seed, id -> new Register(), settings);
+        cluster = new SimCluster(seed, id -> new AppendOnlyStateMachine(), settings);
         cluster.startFirst(LongStream.rangeClosed(1, size).boxed().toArray(Long[]::new));
         writeWithin(50);
         run(1);
@@ -43,43 +43,43 @@ final class Nodes {
         return cluster.clock().nanoTime() + 20 * TIMEOUT;
     }
 
-    <T> Answer<T> await(Answer<T> answer) {
+    <T> OutcomeRecordingCallback<T> await(OutcomeRecordingCallback<T> answer) {
         assertThat(cluster.runUntil(answer::hasEnded, 21 * TIMEOUT)).isTrue();
         return answer;
     }
 
-    Answer<Object> propose(long id) {
-        Answer<Object> answer = new Answer<>();
-        cluster.node(id).propose(Register.command(1, 8), deadline(), answer);
+    OutcomeRecordingCallback<Object> propose(long id) {
+        OutcomeRecordingCallback<Object> answer = new OutcomeRecordingCallback<>();
+        cluster.node(id).propose(AppendOnlyStateMachine.command(1, 8), deadline(), answer);
         return answer;
     }
 
     /** Proposes at whoever leads until a write succeeds. */
     void writeWithin(int timeouts) {
-        List<Answer<Object>> tries = new ArrayList<>();
-        for (int i = 0; i < 4 * timeouts && tries.stream().noneMatch(Answer::isDone); i++) {
+        List<OutcomeRecordingCallback<Object>> tries = new ArrayList<>();
+        for (int i = 0; i < 4 * timeouts && tries.stream().noneMatch(OutcomeRecordingCallback::isDone); i++) {
             if (cluster.leader() != 0) {
                 tries.add(propose(cluster.leader()));
             }
             cluster.run(TIMEOUT / 4);
         }
-        assertThat(tries).anyMatch(Answer::isDone);
+        assertThat(tries).anyMatch(OutcomeRecordingCallback::isDone);
     }
 
-    Answer<SnapshotMetadata> snapshot(long id) {
-        Answer<SnapshotMetadata> answer = new Answer<>();
+    OutcomeRecordingCallback<SnapshotMetadata> snapshot(long id) {
+        OutcomeRecordingCallback<SnapshotMetadata> answer = new OutcomeRecordingCallback<>();
         cluster.node(id).snapshot(deadline(), answer);
         return answer;
     }
 
-    Answer<Long> transfer(long target) {
-        Answer<Long> answer = new Answer<>();
+    OutcomeRecordingCallback<Long> transfer(long target) {
+        OutcomeRecordingCallback<Long> answer = new OutcomeRecordingCallback<>();
         cluster.node(cluster.leader()).transferLeadership(target, deadline(), answer);
         return await(answer);
     }
 
     NodeStatus status(long id) {
-        Answer<NodeStatus> answer = new Answer<>();
+        OutcomeRecordingCallback<NodeStatus> answer = new OutcomeRecordingCallback<>();
         cluster.node(id).status(deadline(), answer);
         return await(answer).result();
     }

@@ -54,7 +54,13 @@ class ReceivedSnapshotsTest {
                 .logger(RaftLogger.NONE)
                 .build();
         node = new RaftNode(
-                config, log, snapshots, new Outlet(), new Register(), bound -> 0, EtcdConfChangeCodec.INSTANCE);
+                config,
+                log,
+                snapshots,
+                new Outlet(),
+                new AppendOnlyStateMachine(),
+                bound -> 0,
+                EtcdConfChangeCodec.INSTANCE);
         node.inbound().offer(0, heartbeat());
         run();
     }
@@ -203,7 +209,7 @@ class ReceivedSnapshotsTest {
     private void receive(long from, long term, long index) throws Exception {
         SnapshotMetadata metadata = new SnapshotMetadata(index, 1, MEMBERS);
         try (SnapshotStore.Sink sink = snapshots.create(0, metadata);
-                StateMachine.PinnedSnapshot state = new Register().snapshot(metadata)) {
+                StateMachine.PinnedSnapshot state = new AppendOnlyStateMachine().snapshot(metadata)) {
             state.writeTo(sink.data());
             sink.commit();
         }

@@ -111,14 +111,14 @@ class RetentionTest {
         }
 
         void write(int count) {
-            List<Answer<Object>> answers = new ArrayList<>();
+            List<OutcomeRecordingCallback<Object>> answers = new ArrayList<>();
             for (int i = 0; i < count; i++) {
-                answers.add(new Answer<>());
+                answers.add(new OutcomeRecordingCallback<>());
                 cluster.node(cluster.leader()).propose(new byte[ENTRY_BYTES - 70], deadline(), answers.get(i));
                 cluster.run(TICK);
             }
             cluster.run(2 * TICK);
-            assertThat(answers).as("accepted proposals").allMatch(Answer::isDone);
+            assertThat(answers).as("accepted proposals").allMatch(OutcomeRecordingCallback::isDone);
         }
 
         long deadline() {
@@ -126,7 +126,7 @@ class RetentionTest {
         }
 
         NodeStatus status() {
-            Answer<NodeStatus> answer = new Answer<>();
+            OutcomeRecordingCallback<NodeStatus> answer = new OutcomeRecordingCallback<>();
             cluster.node(cluster.leader()).status(deadline(), answer);
             cluster.runUntil(answer::hasEnded, 100 * TICK);
             return answer.result();
@@ -143,7 +143,7 @@ class RetentionTest {
             List<Long> running =
                     cluster.ids().stream().filter(cluster::isRunning).toList();
             for (long id : running) {
-                Answer<SnapshotMetadata> answer = new Answer<>();
+                OutcomeRecordingCallback<SnapshotMetadata> answer = new OutcomeRecordingCallback<>();
                 cluster.node(id).snapshot(deadline(), answer);
                 assertThat(cluster.runUntil(answer::isDone, 100 * TICK)).isTrue();
             }
@@ -238,7 +238,9 @@ class RetentionTest {
         run.beginTransfer(300);
         run.cluster.network().setDelay(TICK * 7 / 10, TICK * 7 / 10);
         for (int i = 0; i < 1_200; i++) {
-            run.cluster.node(run.cluster.leader()).propose(new byte[ENTRY_BYTES - 70], run.deadline(), new Answer<>());
+            run.cluster
+                    .node(run.cluster.leader())
+                    .propose(new byte[ENTRY_BYTES - 70], run.deadline(), new OutcomeRecordingCallback<>());
             run.cluster.run(TICK);
         }
         assertThat(run.restoresUntilCaughtUp()).isEqualTo(1);
@@ -295,7 +297,8 @@ class RetentionTest {
         for (int i = 0; i < 40; i++) {
             // Every other time it has missed so much that it receives a checkpoint.
             for (int j = 0; j < (i % 2) * (STATE_ENTRIES + 10); j++) {
-                cluster.node(cluster.leader()).propose(new byte[ENTRY_BYTES], run.deadline(), new Answer<>());
+                cluster.node(cluster.leader())
+                        .propose(new byte[ENTRY_BYTES], run.deadline(), new OutcomeRecordingCallback<>());
             }
             run.write(2);
             // Recovery fails if the log begins behind the snapshot that is left.

@@ -18,7 +18,7 @@ class SnapshotRequestsTest {
     @Test
     void eachSnapshotCoversWhatWasCommittedAtItsRequest() {
         List<Long> commits = new ArrayList<>();
-        List<Answer<SnapshotMetadata>> answers = new ArrayList<>();
+        List<OutcomeRecordingCallback<SnapshotMetadata>> answers = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             nodes.propose(nodes.first);
             long id = 1 + i % 3;
@@ -36,7 +36,7 @@ class SnapshotRequestsTest {
         long follower = nodes.others.get(0);
         cluster.network().isolate(follower);
         cluster.stallApplier(follower, Nodes.FOREVER);
-        Answer<SnapshotMetadata> own = nodes.snapshot(follower);
+        OutcomeRecordingCallback<SnapshotMetadata> own = nodes.snapshot(follower);
         nodes.writeWithin(1);
         cluster.node(nodes.first).inbound().unreachable(0, follower);
         SnapshotMetadata leaders = nodes.await(nodes.snapshot(nodes.first)).result();

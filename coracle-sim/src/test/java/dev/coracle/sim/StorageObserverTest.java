@@ -102,7 +102,7 @@ class StorageObserverTest {
                     disks.put(id, disk);
                     return disk;
                 },
-                id -> new Register(),
+                id -> new AppendOnlyStateMachine(),
                 config -> {
                     Recorder recorder = new Recorder();
                     recorders.put(config.build().id(), recorder);
@@ -123,16 +123,17 @@ class StorageObserverTest {
 
     private void propose(SimCluster cluster, int count, int bytes) {
         for (int i = 0; i < count; i++) {
-            Answer<@Nullable Object> answer = new Answer<>();
+            OutcomeRecordingCallback<@Nullable Object> answer = new OutcomeRecordingCallback<>();
             long deadline = cluster.clock().nanoTime() + SECOND;
-            cluster.node(cluster.leader()).propose(Register.command(++lastNumber, bytes), deadline, answer);
+            cluster.node(cluster.leader())
+                    .propose(AppendOnlyStateMachine.command(++lastNumber, bytes), deadline, answer);
             assertThat(cluster.runUntil(answer::hasEnded, 2 * SECOND)).isTrue();
             assertThat(answer.failure()).isNull();
         }
     }
 
     private static boolean has(SimCluster cluster, long id, int numbers) {
-        return ((Register) cluster.stateMachine(id)).numbers().size() == numbers;
+        return ((AppendOnlyStateMachine) cluster.stateMachine(id)).numbers().size() == numbers;
     }
 
     private static void awaitNumbers(SimCluster cluster, long id, int numbers) {
@@ -168,7 +169,10 @@ class StorageObserverTest {
         cluster.crash(behind);
         for (int count = 1; count <= 10_000; count++) {
             cluster.node(leader)
-                    .propose(Register.command(count, 8), cluster.clock().nanoTime() + SECOND, new Answer<>());
+                    .propose(
+                            AppendOnlyStateMachine.command(count, 8),
+                            cluster.clock().nanoTime() + SECOND,
+                            new OutcomeRecordingCallback<>());
             if (count % 1_000 == 0) {
                 awaitNumbers(cluster, leader, count);
             }
@@ -298,7 +302,7 @@ class StorageObserverTest {
         cluster.restart(late);
         long mostBehind = 0;
         while (!has(cluster, late, 50)) {
-            Answer<NodeStatus> answer = new Answer<>();
+            OutcomeRecordingCallback<NodeStatus> answer = new OutcomeRecordingCallback<>();
             cluster.node(late).status(cluster.clock().nanoTime() + SECOND, answer);
             assertThat(cluster.runUntil(answer::hasEnded, 2 * SECOND)).isTrue();
             NodeStatus status = answer.result();
@@ -309,7 +313,7 @@ class StorageObserverTest {
     }
 
     private static void snapshot(SimCluster cluster) {
-        Answer<SnapshotMetadata> answer = new Answer<>();
+        OutcomeRecordingCallback<SnapshotMetadata> answer = new OutcomeRecordingCallback<>();
         cluster.node(1).snapshot(cluster.clock().nanoTime() + SECOND, answer);
         assertThat(cluster.runUntil(answer::hasEnded, 2 * SECOND)).isTrue();
     }

@@ -70,7 +70,7 @@ class ThreadsTest {
             peers.add(new Bootstrap.Peer(id, Bytes.EMPTY));
         }
         List<AutoCloseable> running = new ArrayList<>();
-        List<Register> registers = new ArrayList<>();
+        List<AppendOnlyStateMachine> registers = new ArrayList<>();
         for (long id = 1; id <= 3; id++) {
             NodeConfig config = NodeConfig.builder()
                     .id(id)
@@ -80,7 +80,7 @@ class ThreadsTest {
                     .bootstrap(peers)
                     .logger(RaftLogger.NONE)
                     .build();
-            Register register = new Register();
+            AppendOnlyStateMachine register = new AppendOnlyStateMachine();
             registers.add(register);
             SimSnapshotStore snapshots = new SimSnapshotStore();
             RaftNode node = new RaftNode(
@@ -122,7 +122,7 @@ class ThreadsTest {
         assertThat(failure.get()).isNull();
         List<Long> expected = registers.get(0).numbers();
         assertThat(expected).hasSize(CLIENTS * WRITES).doesNotHaveDuplicates();
-        for (Register register : registers) {
+        for (AppendOnlyStateMachine register : registers) {
             assertThat(register.numbers()).isEqualTo(expected);
             assertThat(register.openPins()).isZero();
         }
@@ -143,7 +143,7 @@ class ThreadsTest {
                 .findFirst()
                 .orElse(nodes.get(1L));
         node.propose(
-                Register.command(number, 32),
+                AppendOnlyStateMachine.command(number, 32),
                 System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS),
                 new Reply<@Nullable Object>() {
                     @Override

@@ -60,13 +60,13 @@ class TornWriteTest {
     /** After a crash it would count as new, and vote within the lease. */
     @Test
     void aVoterConfirmsNoLeaseBeforeItsFirstWriteIsDurable() {
-        SimCluster cluster = new SimCluster(1, id -> new Register(), UnaryOperator.identity());
+        SimCluster cluster = new SimCluster(1, id -> new AppendOnlyStateMachine(), UnaryOperator.identity());
         cluster.startFirst(1L, 2L, 3L);
         cluster.stallDisk(3, Nodes.FOREVER);
         cluster.run(10 * Nodes.TIMEOUT);
         long leader = cluster.leader();
         cluster.crash(3 - leader);
-        Answer<Long> read = new Answer<>();
+        OutcomeRecordingCallback<Long> read = new OutcomeRecordingCallback<>();
 
         cluster.node(leader).leaseRead(cluster.clock().nanoTime() + Nodes.FOREVER, read);
 

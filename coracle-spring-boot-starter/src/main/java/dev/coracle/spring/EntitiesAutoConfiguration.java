@@ -24,13 +24,13 @@ import org.springframework.core.env.Environment;
  * {@code coracle.client.addresses}.
  */
 @AutoConfiguration(after = RaftHostAutoConfiguration.class)
-@ConditionalOnClass(name = EntityGroups.TYPE_CLASS)
-@ConditionalOnBean(type = EntityGroups.TYPE_CLASS)
+@ConditionalOnClass(name = EntityGroupTypes.TYPE_CLASS)
+@ConditionalOnBean(type = EntityGroupTypes.TYPE_CLASS)
 @EnableConfigurationProperties(RaftProperties.class)
 class EntitiesAutoConfiguration {
     @Bean
-    static EntitiesBeans coracleEntitiesBeans(Environment environment) {
-        return new EntitiesBeans(environment);
+    static EntitiesBeanRegistrar coracleEntitiesBeans(Environment environment) {
+        return new EntitiesBeanRegistrar(environment);
     }
 
     // An application that builds its own RaftHost can inject this bean as its EntityHost.Container.
@@ -42,10 +42,10 @@ class EntitiesAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(RaftHostAutoConfiguration.class)
-    EntityGroups coracleEntityGroups(
+    EntityGroupTypes coracleEntityGroups(
             List<EntityType<?>> types, RaftProperties properties, EntityBeanContainer container) {
         String accepted = properties.acceptCodecShape();
-        return new EntityGroups(
+        return new EntityGroupTypes(
                 types.stream()
                         .<GroupType<?, ?, ?>>map(type -> accepted == null
                                 ? type.groupType()
@@ -62,11 +62,12 @@ class EntitiesAutoConfiguration {
         try {
             HostClient.Builder builder = HostClient.builder();
             properties.applyTo(builder);
-            Tls.secure(builder, properties, bundles::getObject);
+            SslBundleConfigurer.secure(builder, properties, bundles::getObject);
             observer.ifUnique(builder::requestObserver);
             return builder.open();
         } catch (IllegalArgumentException e) {
-            throw new MemberNotStartedException("the client of the entities", Group.APPLICATION.renamed(e));
+            throw new MemberNotStartedException(
+                    "the client of the entities", ConfigurableRaftGroup.APPLICATION.renamed(e));
         }
     }
 }

@@ -36,8 +36,8 @@ import org.springframework.http.ResponseEntity;
 @ConditionalOnSingleCandidate(RaftHost.class)
 class HostActuatorAutoConfiguration {
     @Bean
-    static ReadinessGroup coracleReadinessGroup() {
-        return new ReadinessGroup();
+    static ReadinessProbeConfigurer coracleReadinessGroup() {
+        return new ReadinessProbeConfigurer();
     }
 
     @Bean
@@ -45,12 +45,12 @@ class HostActuatorAutoConfiguration {
             RaftHost host,
             ApplicationEventPublisher events,
             ObjectProvider<ApplicationAvailability> availability,
-            ObjectProvider<MachineGroup> machine,
+            ObjectProvider<StateMachineGroup> machine,
             Environment environment) {
-        MachineGroup group = machine.getIfAvailable();
+        StateMachineGroup group = machine.getIfAvailable();
         CompletableFuture<StopReason> stopped =
                 group == null ? host.stopped() : group.replaced().applyToEither(host.stopped(), reason -> reason);
-        return LivenessReporter.after(availability, stopped, Group.APPLICATION, environment, events);
+        return LivenessReporter.after(availability, stopped, ConfigurableRaftGroup.APPLICATION, environment, events);
     }
 
     /** Configures the status page endpoint, if the application exposes it. */
@@ -65,9 +65,9 @@ class HostActuatorAutoConfiguration {
         StatusEndpoint coracleHostEndpoint(
                 RaftHost host,
                 ObjectProvider<HostObserver> observer,
-                ObjectProvider<StorePage> store,
+                ObjectProvider<StoreStatusPageSupplier> store,
                 Environment environment) {
-            StorePage ofStore = store.getIfAvailable();
+            StoreStatusPageSupplier ofStore = store.getIfAvailable();
             // If the host runs the store, serve the store's status page instead of the host's. It shows the same
             // information, and also the locks.
             boolean showsLocks = ofStore != null && host.groups().containsKey(Store.GROUP);
@@ -90,7 +90,9 @@ class HostActuatorAutoConfiguration {
         RaftMetrics coracleMetrics(RaftHost host, HostObserver observer, ObjectProvider<StoreMember> store) {
             boolean hasSeparateStore = store.stream().anyMatch(member -> member.raft() != null);
             return new RaftMetrics(
-                    host, observer.observer(), hasSeparateStore ? tagsOf(Group.APPLICATION) : Tags.empty());
+                    host,
+                    observer.observer(),
+                    hasSeparateStore ? tagsOf(ConfigurableRaftGroup.APPLICATION) : Tags.empty());
         }
 
         /**
@@ -98,7 +100,7 @@ class HostActuatorAutoConfiguration {
          * all meters with the same name to have the same tag keys. Some host meters have a {@code type} tag, so this
          * method adds an empty one.
          */
-        static Tags tagsOf(Group group) {
+        static Tags tagsOf(ConfigurableRaftGroup group) {
             return RaftActuatorAutoConfiguration.Metrics.tagsOf(group).and("type", "");
         }
     }

@@ -23,7 +23,7 @@ class HostCheckAutoConfiguration {
         return beans -> {
             if (binder.bind(shards, Bindable.mapOf(String.class, String.class)).isBound()
                     && !binder.bind(enabled, String.class).isBound()
-                    && binder.bind(Group.APPLICATION.nameOf("enabled"), Boolean.class)
+                    && binder.bind(ConfigurableRaftGroup.APPLICATION.nameOf("enabled"), Boolean.class)
                             .orElse(true)
                     && beans.getBeanNamesForType(RaftHost.class, true, false).length == 0
                     && beans.getBeanNamesForType(GroupType.class, true, false).length > 0) {

@@ -40,7 +40,7 @@ record HostProperties(
                         .map(name -> ConfigurationPropertyName.of(PREFIX + name))
                         .anyMatch(property::equals)
                 || ConfigurationPropertyName.of(PREFIX + ".shards").isAncestorOf(property)
-                || ConfigurationPropertyName.of(EntityGroups.PROPERTY).isAncestorOf(property)
+                || ConfigurationPropertyName.of(EntityGroupTypes.PROPERTY).isAncestorOf(property)
                 || ConfigurationPropertyName.of(PREFIX + ".created-types").isAncestorOf(property);
     }
 }

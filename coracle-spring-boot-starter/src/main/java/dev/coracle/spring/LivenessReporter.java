@@ -47,7 +47,7 @@ final class LivenessReporter
     static LivenessReporter after(
             ObjectProvider<ApplicationAvailability> availability,
             @Nullable CompletableFuture<StopReason> stopped,
-            Group group,
+            ConfigurableRaftGroup group,
             Environment environment,
             ApplicationEventPublisher events) {
         var unused = availability.getIfUnique();

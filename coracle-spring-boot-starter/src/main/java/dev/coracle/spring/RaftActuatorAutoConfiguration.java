@@ -34,8 +34,8 @@ import org.springframework.http.ResponseEntity;
 class RaftActuatorAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
-    static ReadinessGroup coracleReadinessGroup() {
-        return new ReadinessGroup();
+    static ReadinessProbeConfigurer coracleReadinessGroup() {
+        return new ReadinessProbeConfigurer();
     }
 
     @Bean
@@ -45,7 +45,8 @@ class RaftActuatorAutoConfiguration {
             ApplicationEventPublisher events,
             ObjectProvider<ApplicationAvailability> availability,
             Environment environment) {
-        return LivenessReporter.after(availability, raft.stopped(), Group.APPLICATION, environment, events);
+        return LivenessReporter.after(
+                availability, raft.stopped(), ConfigurableRaftGroup.APPLICATION, environment, events);
     }
 
     /** Configures the status page endpoint, if the application exposes it. */
@@ -61,7 +62,7 @@ class RaftActuatorAutoConfiguration {
         StatusEndpoint coracleEndpoint(
                 Raft<?, ?, ?> raft,
                 ObjectProvider<MemberObserver> observer,
-                ObjectProvider<StorePage> store,
+                ObjectProvider<StoreStatusPageSupplier> store,
                 Environment environment) {
             StatusPage page = new StatusPage(raft, observer.getIfUnique(MemberObserver::new));
             return new StatusEndpoint(page, store.getIfAvailable(), environment);
@@ -127,10 +128,12 @@ class RaftActuatorAutoConfiguration {
             // the same tag keys on all meters with the same name.
             boolean hasTwoGroups = store.stream().anyMatch(member -> member.raft() != null);
             return new RaftMetrics(
-                    raft, coracleMemberObserver, hasTwoGroups ? tagsOf(Group.APPLICATION) : Tags.empty());
+                    raft,
+                    coracleMemberObserver,
+                    hasTwoGroups ? tagsOf(ConfigurableRaftGroup.APPLICATION) : Tags.empty());
         }
 
-        static Tags tagsOf(Group group) {
+        static Tags tagsOf(ConfigurableRaftGroup group) {
             return Tags.of("raft.group", group.name().toLowerCase(Locale.ROOT));
         }
     }

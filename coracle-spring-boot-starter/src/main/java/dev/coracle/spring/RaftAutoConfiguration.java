@@ -34,7 +34,7 @@ import org.springframework.core.env.Environment;
 @ConditionalOnSingleCandidate(StateMachine.class)
 @ConditionalOnProperty(prefix = RaftProperties.PREFIX, name = "enabled", matchIfMissing = true)
 @EnableConfigurationProperties(RaftProperties.class)
-@Import(PublisherGate.class)
+@Import(PublisherLifecycleGuard.class)
 public class RaftAutoConfiguration {
     @Bean
     static DiskMachineBeans coracleDiskMachines() {
@@ -42,8 +42,8 @@ public class RaftAutoConfiguration {
     }
 
     @Bean
-    ListenerBeans coracleListeners(ObjectProvider<RaftListener> listeners, AbstractApplicationContext context) {
-        return new ListenerBeans(listeners, context, ListenerBeans.PATIENCE);
+    ListenerBeanNotifier coracleListeners(ObjectProvider<RaftListener> listeners, AbstractApplicationContext context) {
+        return new ListenerBeanNotifier(listeners, context, ListenerBeanNotifier.PATIENCE);
     }
 
     // Never lazy: a member must run even if no bean uses it.
@@ -59,21 +59,21 @@ public class RaftAutoConfiguration {
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
             ObjectProvider<PublisherBean<?>> publishers,
-            PublisherGate gate,
-            ListenerBeans listeners,
+            PublisherLifecycleGuard gate,
+            ListenerBeanNotifier listeners,
             ObjectProvider<RaftCustomizer<?, ?, ?>> customizers) {
         try {
-            PropertyCheck.run(
-                    Group.APPLICATION,
+            RaftPropertyValidator.run(
+                    ConfigurableRaftGroup.APPLICATION,
                     properties,
                     environment,
                     customizers.stream().findAny().isPresent());
-            Codecs codecs = new Codecs(beans, machine);
+            CodecResolver codecs = new CodecResolver(beans, machine);
             RaftBuilder<Object, Object, StateMachine<Object, Object>> builder =
                     Raft.builder((StateMachine<Object, Object>) machine, codecs.commands(), codecs.results());
-            properties.applyTo(builder, Group.APPLICATION);
+            properties.applyTo(builder, ConfigurableRaftGroup.APPLICATION);
             builder.addsNoEffects(codecs.addsNoEffects());
-            Tls.secure(builder, Group.APPLICATION, properties, bundles::getObject);
+            SslBundleConfigurer.secure(builder, ConfigurableRaftGroup.APPLICATION, properties, bundles::getObject);
             RaftProperties.set(
                     codecs.versionsOfMember(properties), versions -> builder.commandVersion(versions::neededBy));
             observer.ifUnique(builder::storageObserver);
@@ -90,7 +90,8 @@ public class RaftAutoConfiguration {
         }
     }
 
-    private static <T> void addPublisher(RaftBuilder<?, ?, ?> builder, PublisherBean<T> bean, PublisherGate gate) {
+    private static <T> void addPublisher(
+            RaftBuilder<?, ?, ?> builder, PublisherBean<T> bean, PublisherLifecycleGuard gate) {
         builder.publisher(bean.topic(), gate.guard(bean));
     }
 }

@@ -37,7 +37,7 @@ class RaftClientAutoConfiguration implements DisposableBean {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             return Binder.get(context.getEnvironment())
-                    .bind(Group.APPLICATION.nameOf(RaftProperties.Client.ADDRESSES), String[].class)
+                    .bind(ConfigurableRaftGroup.APPLICATION.nameOf(RaftProperties.Client.ADDRESSES), String[].class)
                     .isBound();
         }
     }
@@ -48,13 +48,14 @@ class RaftClientAutoConfiguration implements DisposableBean {
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     RaftClient<?, ?> raftClient(DependencyDescriptor target, RaftProperties properties, ListableBeanFactory beans) {
         ResolvableType type = target.getResolvableType().as(Proposer.class);
-        Codecs codecs = new Codecs(
+        CodecResolver codecs = new CodecResolver(
                 beans, type, target.toString(), "declare it with type arguments, such as RaftClient<Long, Long>");
         RaftClient.Builder<Object, Object> builder = RaftClient.builder(codecs.commands(), codecs.plainResults());
-        properties.applyTo(builder, Group.APPLICATION);
+        properties.applyTo(builder, ConfigurableRaftGroup.APPLICATION);
         codecs.versions().ifAvailable(versions -> builder.commandVersion(versions::neededBy));
         return clients.computeIfAbsent(type.toString(), key -> {
-            Tls.secure(builder, Group.APPLICATION, properties, () -> beans.getBean(SslBundles.class));
+            SslBundleConfigurer.secure(
+                    builder, ConfigurableRaftGroup.APPLICATION, properties, () -> beans.getBean(SslBundles.class));
             beans.getBeanProvider(RequestObserver.class).ifUnique(builder::requestObserver);
             return builder.open();
         });

@@ -41,7 +41,7 @@ import org.springframework.util.FileSystemUtils;
 @Conditional(RaftHostAutoConfiguration.Requested.class)
 @ConditionalOnMissingBean(RaftHost.class)
 @EnableConfigurationProperties({RaftProperties.class, HostProperties.class})
-@Import(PublisherGate.class)
+@Import(PublisherLifecycleGuard.class)
 public class RaftHostAutoConfiguration {
     static final class Requested implements Condition {
         @Override
@@ -49,15 +49,15 @@ public class RaftHostAutoConfiguration {
             Binder binder = Binder.get(context.getEnvironment());
             return binder.bind(HostProperties.PREFIX + ".enabled", Boolean.class)
                             .orElse(false)
-                    && binder.bind(Group.APPLICATION.nameOf("enabled"), Boolean.class)
+                    && binder.bind(ConfigurableRaftGroup.APPLICATION.nameOf("enabled"), Boolean.class)
                             .orElse(true);
         }
     }
 
     @Bean
     @ConditionalOnMissingBean(Shards.class)
-    static ShardsBeans coracleShardsBeans(Environment environment) {
-        return new ShardsBeans(environment);
+    static ShardsBeanRegistrar coracleShardsBeans(Environment environment) {
+        return new ShardsBeanRegistrar(environment);
     }
 
     // Never lazy: a host must run even if no bean uses it.
@@ -67,33 +67,33 @@ public class RaftHostAutoConfiguration {
             RaftProperties properties,
             HostProperties hostProperties,
             Environment environment,
-            ObjectProvider<MachineGroup> machine,
-            ObjectProvider<ListenerBeans> listeners,
+            ObjectProvider<StateMachineGroup> machine,
+            ObjectProvider<ListenerBeanNotifier> listeners,
             ObjectProvider<GroupType<?, ?, ?>> types,
-            ObjectProvider<EntityGroups> entities,
-            ObjectProvider<StoreGroup> store,
+            ObjectProvider<EntityGroupTypes> entities,
+            ObjectProvider<StoreGroupTypeSupplier> store,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<StorageObserver> observer,
             ObjectProvider<RequestObserver> requestObserver,
             ObjectProvider<PublisherBean<?>> publishers,
-            PublisherGate gate,
+            PublisherLifecycleGuard gate,
             ObjectProvider<HostObserver> metrics,
             ObjectProvider<RaftHostCustomizer> customizers) {
         try {
             boolean isCustomized = customizers.stream().findAny().isPresent();
-            PropertyCheck.run(Group.APPLICATION, properties, environment, isCustomized);
+            RaftPropertyValidator.run(ConfigurableRaftGroup.APPLICATION, properties, environment, isCustomized);
             RaftHostBuilder builder = RaftHost.builder();
-            HostSettings.applyTo(builder, properties);
-            Tls.secure(builder, properties, bundles::getObject);
+            HostPropertiesMapper.applyTo(builder, properties);
+            SslBundleConfigurer.secure(builder, properties, bundles::getObject);
             observer.ifUnique(builder::storageObserver);
             requestObserver.ifUnique(builder::requestObserver);
             metrics.ifUnique(bean -> bean.observe(builder));
             publishers.orderedStream().forEach(bean -> addPublisher(builder, bean, gate));
             machine.ifAvailable(group -> builder.group(
-                    MachineGroup.NAME, group.type(listeners.getObject().forMember())));
+                    StateMachineGroup.NAME, group.type(listeners.getObject().forMember())));
             store.ifAvailable(group -> group.type().ifPresent(type -> builder.group(type.name(), type)));
-            EntityGroups.of(entities).declare(builder, environment, isCustomized);
-            HostSettings.declare(builder, types.orderedStream().toList(), hostProperties, environment);
+            EntityGroupTypes.of(entities).declare(builder, environment, isCustomized);
+            HostPropertiesMapper.declare(builder, types.orderedStream().toList(), hostProperties, environment);
             RaftProperties.set(properties.dataDirectory(), builder::dataDirectory);
             customizers.orderedStream().forEach(customizer -> customizer.customize(builder));
             return properties.inMemory() ? startInTemporaryDirectory(builder) : builder.start();
@@ -102,7 +102,7 @@ public class RaftHostAutoConfiguration {
         }
     }
 
-    private static <T> void addPublisher(RaftHostBuilder builder, PublisherBean<T> bean, PublisherGate gate) {
+    private static <T> void addPublisher(RaftHostBuilder builder, PublisherBean<T> bean, PublisherLifecycleGuard gate) {
         builder.publisher(bean.topic(), gate.guard(bean));
     }
 
@@ -136,7 +136,7 @@ public class RaftHostAutoConfiguration {
 
         @Bean
         @SuppressWarnings("unchecked") // Codecs checks the type arguments at run time.
-        MachineGroup coracleMachineGroup(
+        StateMachineGroup coracleMachineGroup(
                 StateMachine<?, ?> machine, RaftProperties properties, ConfigurableListableBeanFactory beans) {
             try {
                 String[] customizers = beans.getBeanNamesForType(RaftCustomizer.class);
@@ -145,7 +145,8 @@ public class RaftHostAutoConfiguration {
                             + " host cannot apply; use a RaftHostCustomizer for the host's settings, and a GroupType"
                             + " bean in place of the state machine bean for the machine's");
                 }
-                return new MachineGroup((StateMachine<Object, Object>) machine, new Codecs(beans, machine), properties);
+                return new StateMachineGroup(
+                        (StateMachine<Object, Object>) machine, new CodecResolver(beans, machine), properties);
             } catch (IllegalArgumentException e) {
                 throw new MemberNotStartedException(SUBJECT, e);
             }
@@ -155,7 +156,8 @@ public class RaftHostAutoConfiguration {
         // all its groups concurrently.
         @Bean(destroyMethod = "")
         @Lazy(false)
-        Raft<?, ?, ?> raft(RaftHost host, MachineGroup group, HostProperties properties) throws InterruptedException {
+        Raft<?, ?, ?> raft(RaftHost host, StateMachineGroup group, HostProperties properties)
+                throws InterruptedException {
             try {
                 return group.awaitReplica(host, properties.repair());
             } catch (IllegalStateException e) {

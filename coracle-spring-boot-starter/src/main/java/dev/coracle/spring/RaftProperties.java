@@ -175,7 +175,7 @@ record RaftProperties(
      *
      * @throws IllegalArgumentException if a value is invalid; the message names the property
      */
-    void applyTo(RaftBuilder<?, ?, ?> builder, Group group) {
+    void applyTo(RaftBuilder<?, ?, ?> builder, ConfigurableRaftGroup group) {
         builder.settingNames(group::nameOf)
                 .learner(learner)
                 .requireData(requireData && !inMemory)
@@ -200,7 +200,7 @@ record RaftProperties(
         set(acceptCodecShape, builder::acceptCodecShape);
         set(skipEntry, entries -> entries.forEach(builder::skipEntry));
         set(clusterName, builder::clusterName);
-        if (group != Group.STORE) {
+        if (group != ConfigurableRaftGroup.STORE) {
             set(applicationName, name -> builder.kind(kind(name, group)));
         }
         set(dialect, builder::dialect);
@@ -226,12 +226,12 @@ record RaftProperties(
      *
      * @throws IllegalArgumentException if a value is invalid; the message names the property
      */
-    void applyTo(RaftClient.Builder<?, ?> builder, Group group) {
+    void applyTo(RaftClient.Builder<?, ?> builder, ConfigurableRaftGroup group) {
         if (!hasClient()) {
             throw new IllegalArgumentException(
                     group.nameOf(Client.ADDRESSES) + ": give the address of at least one member");
         }
-        if (group != Group.STORE) {
+        if (group != ConfigurableRaftGroup.STORE) {
             set(applicationName, name -> builder.kind(kind(name, group)));
         }
         Integer entryBytes = maxEntryBytes == null ? null : toInt(group.nameOf("maxEntryBytes"), maxEntryBytes);
@@ -259,7 +259,7 @@ record RaftProperties(
         set(maxPendingBytes, size -> builder.maxPendingBytes(size.toBytes()));
     }
 
-    static ClusterKind kind(String name, Group group) {
+    static ClusterKind kind(String name, ConfigurableRaftGroup group) {
         try {
             return ClusterKind.application(name);
         } catch (IllegalArgumentException e) {
@@ -278,7 +278,7 @@ record RaftProperties(
             Consumer<String[]> bootstrap,
             Consumer<List<Member>> members) {}
 
-    void applyMode(Modes builder, Group group) {
+    void applyMode(Modes builder, ConfigurableRaftGroup group) {
         if (bootstrap != null && (members != null || join != null)) {
             throw new IllegalArgumentException(
                     group.nameOf("bootstrap") + ": " + bootstrap + " must not be given with " + group.nameOf("members")

@@ -39,10 +39,10 @@ class RaftWebAutoConfiguration {
         @ConditionalOnBean(RaftHost.class)
         static final class HasHost {}
 
-        @ConditionalOnBean(type = StoreRequested.STORE_CLASS)
+        @ConditionalOnBean(type = StoreConfiguredCondition.STORE_CLASS)
         static final class HasStore {}
 
-        @ConditionalOnBean(type = EntityGroups.TYPE_CLASS)
+        @ConditionalOnBean(type = EntityGroupTypes.TYPE_CLASS)
         static final class HasEntityType {}
 
         @ConditionalOnBean(type = "dev.coracle.entities.Entities")
@@ -57,13 +57,13 @@ class RaftWebAutoConfiguration {
     }
 
     @Bean
-    @ConditionalOnMissingClass(EntityGroups.TYPE_CLASS)
+    @ConditionalOnMissingClass(EntityGroupTypes.TYPE_CLASS)
     RaftExceptionAdvice coracleExceptionAdvice() {
         return new RaftExceptionAdvice();
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(name = EntityGroups.TYPE_CLASS)
+    @ConditionalOnClass(name = EntityGroupTypes.TYPE_CLASS)
     static class WithEntities {
         @Bean
         EntityExceptionAdvice coracleExceptionAdvice() {

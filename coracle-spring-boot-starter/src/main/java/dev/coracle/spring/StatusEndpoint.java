@@ -36,10 +36,11 @@ class StatusEndpoint {
             "this process is no member of a store; open the status page of a member\n");
 
     private final @Nullable StatusPage ofApplication;
-    private final @Nullable StorePage store;
+    private final @Nullable StoreStatusPageSupplier store;
     private final boolean readOnly;
 
-    StatusEndpoint(@Nullable StatusPage ofApplication, @Nullable StorePage store, Environment environment) {
+    StatusEndpoint(
+            @Nullable StatusPage ofApplication, @Nullable StoreStatusPageSupplier store, Environment environment) {
         this.ofApplication = ofApplication;
         this.store = store;
         // Enable the page's actions only if access is explicitly set to "unrestricted". Merely exposing all Actuator

@@ -38,8 +38,8 @@ class StoreActuatorAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    static ReadinessGroup coracleStoreReadinessGroup() {
-        return new ReadinessGroup();
+    static ReadinessProbeConfigurer coracleStoreReadinessGroup() {
+        return new ReadinessProbeConfigurer();
     }
 
     @Bean
@@ -60,7 +60,7 @@ class StoreActuatorAutoConfiguration {
             Environment environment) {
         Raft<?, ?, ?> raft = member.raft();
         return LivenessReporter.after(
-                availability, raft == null ? null : raft.stopped(), Group.STORE, environment, events);
+                availability, raft == null ? null : raft.stopped(), ConfigurableRaftGroup.STORE, environment, events);
     }
 
     /**
@@ -74,7 +74,7 @@ class StoreActuatorAutoConfiguration {
             name = "org.springframework.boot.actuate.endpoint.web.annotation.RestControllerEndpoint")
     static class Page {
         @Bean
-        StorePage coracleStorePage(
+        StoreStatusPageSupplier coracleStorePage(
                 Store store,
                 StoreMember member,
                 ObjectProvider<StoreObserver> observer,
@@ -98,7 +98,7 @@ class StoreActuatorAutoConfiguration {
         @Bean
         @ConditionalOnMissingBean
         @ConditionalOnAvailableEndpoint
-        StatusEndpoint coracleStoreEndpoint(StorePage store, Environment environment) {
+        StatusEndpoint coracleStoreEndpoint(StoreStatusPageSupplier store, Environment environment) {
             return new StatusEndpoint(null, store, environment);
         }
     }
@@ -152,8 +152,8 @@ class StoreActuatorAutoConfiguration {
                             raft,
                             observer.observer(),
                             host.getIfUnique() == null
-                                    ? RaftActuatorAutoConfiguration.Metrics.tagsOf(Group.STORE)
-                                    : HostActuatorAutoConfiguration.Metrics.tagsOf(Group.STORE));
+                                    ? RaftActuatorAutoConfiguration.Metrics.tagsOf(ConfigurableRaftGroup.STORE)
+                                    : HostActuatorAutoConfiguration.Metrics.tagsOf(ConfigurableRaftGroup.STORE));
         }
     }
 }

@@ -36,7 +36,7 @@ import org.springframework.scheduling.TaskScheduler;
  * listeners and customizers, do not apply to it.
  */
 @AutoConfiguration
-@Conditional(StoreRequested.class)
+@Conditional(StoreConfiguredCondition.class)
 public class StoreAutoConfiguration {
     private static final String SUBJECT = "the store";
     private static final String BEAN = "coracleStore";
@@ -48,14 +48,14 @@ public class StoreAutoConfiguration {
     static class FromProperties {
         @Bean
         @Conditional(RaftHostAutoConfiguration.Requested.class)
-        StoreGroup coracleStoreGroup(StoreProperties.Shared shared, Environment environment) {
+        StoreGroupTypeSupplier coracleStoreGroup(StoreProperties.Shared shared, Environment environment) {
             RaftProperties properties = shared.store();
             return () -> {
                 if (properties.raftAddress() != null || properties.hasClient()) {
                     return Optional.empty();
                 }
-                StoreCheck.runOnHost(environment);
-                return Optional.of(HostSettings.withSnapshots(Store.TYPE, properties));
+                StorePropertyValidator.runOnHost(environment);
+                return Optional.of(HostPropertiesMapper.withSnapshots(Store.TYPE, properties));
             };
         }
 
@@ -69,18 +69,18 @@ public class StoreAutoConfiguration {
                 Environment environment,
                 ConfigurableListableBeanFactory beans,
                 ObjectProvider<SslBundles> bundles,
-                ObjectProvider<StoreGroup> group,
+                ObjectProvider<StoreGroupTypeSupplier> group,
                 ObjectProvider<RaftHost> host,
                 ObjectProvider<StoreObserver> observer) {
             closeAfterExecutors(BEAN, beans);
             RaftProperties properties = shared.store();
             try {
-                PropertyCheck.run(Group.STORE, properties, environment, false);
+                RaftPropertyValidator.run(ConfigurableRaftGroup.STORE, properties, environment, false);
                 boolean onHost =
                         group.stream().anyMatch(present -> present.type().isPresent());
                 if (!onHost) {
-                    StoreCheck.warnOfDisk(properties, environment);
-                    StoreCheck.run(properties, application.getIfAvailable());
+                    StorePropertyValidator.warnOfDisk(properties, environment);
+                    StorePropertyValidator.run(properties, application.getIfAvailable());
                 }
                 Store.Builder builder = Store.builder();
                 RaftProperties.set(own.leaseTtl(), builder::leaseTtl);
@@ -96,19 +96,19 @@ public class StoreAutoConfiguration {
                 }
                 if (properties.hasClient()) {
                     return builder.connect(client -> {
-                        properties.applyTo(client, Group.STORE);
+                        properties.applyTo(client, ConfigurableRaftGroup.STORE);
                         beans.getBeanProvider(RequestObserver.class).ifUnique(client::requestObserver);
-                        Tls.secure(client, Group.STORE, properties, bundles::getObject);
+                        SslBundleConfigurer.secure(client, ConfigurableRaftGroup.STORE, properties, bundles::getObject);
                     });
                 }
                 return builder.start(member -> {
-                    properties.applyTo(member, Group.STORE);
+                    properties.applyTo(member, ConfigurableRaftGroup.STORE);
                     beans.getBeanProvider(RequestObserver.class).ifUnique(member::requestObserver);
-                    Tls.secure(member, Group.STORE, properties, bundles::getObject);
+                    SslBundleConfigurer.secure(member, ConfigurableRaftGroup.STORE, properties, bundles::getObject);
                     observer.ifAvailable(present -> present.observe(member));
                 });
             } catch (IllegalArgumentException e) {
-                throw new MemberNotStartedException(SUBJECT, Group.STORE.renamed(e));
+                throw new MemberNotStartedException(SUBJECT, ConfigurableRaftGroup.STORE.renamed(e));
             } catch (StartException | StorageException e) {
                 throw new MemberNotStartedException(SUBJECT, e);
             }
@@ -132,7 +132,7 @@ public class StoreAutoConfiguration {
      * application would start normally without becoming a member of the store's cluster.
      */
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnMissingClass(StoreRequested.STORE_CLASS)
+    @ConditionalOnMissingClass(StoreConfiguredCondition.STORE_CLASS)
     static class WithoutTheModule {
         @Bean
         static BeanFactoryPostProcessor coracleStoreIsMissing() {
@@ -141,7 +141,8 @@ public class StoreAutoConfiguration {
                         SUBJECT,
                         new IllegalStateException(StoreProperties.PREFIX
                                 + ": has an address, but the class path lacks the store; add the dependency"
-                                + " dev.coracle:coracle-store, or set " + Group.STORE.nameOf("enabled") + "=false"));
+                                + " dev.coracle:coracle-store, or set " + ConfigurableRaftGroup.STORE.nameOf("enabled")
+                                + "=false"));
             };
         }
     }

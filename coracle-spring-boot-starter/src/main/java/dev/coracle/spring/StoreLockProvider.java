@@ -29,7 +29,7 @@ public final class StoreLockProvider implements ExtensibleLockProvider, AutoClos
 
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-    private final TaskRuns runs = new TaskRuns();
+    private final RunningTaskCounter runs = new RunningTaskCounter();
     private final Keys keys;
     private final LongSupplier nanoTime;
 
@@ -45,7 +45,7 @@ public final class StoreLockProvider implements ExtensibleLockProvider, AutoClos
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration configuration) {
-        return new TaskLock(keys, configuration.getName(), nanoTime, runs).acquire(configuration);
+        return new ScheduledTaskLock(keys, configuration.getName(), nanoTime, runs).acquire(configuration);
     }
 
     /**

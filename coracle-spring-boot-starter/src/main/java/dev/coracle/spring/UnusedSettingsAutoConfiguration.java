@@ -17,13 +17,13 @@ class UnusedSettingsAutoConfiguration {
     @Bean
     SmartInitializingSingleton coracleUnusedSettings(ConfigurableListableBeanFactory beans, Environment environment) {
         return () -> {
-            StartedParts parts = StartedParts.of(beans);
+            AutoConfiguredComponents parts = AutoConfiguredComponents.of(beans);
             if (!parts.member() && !parts.host()) {
-                PropertyCheck.warnOfUnknown(environment);
+                RaftPropertyValidator.warnOfUnknown(environment);
             }
             Logger log = LoggerFactory.getLogger(UnusedSettingsAutoConfiguration.class);
-            new UnusedProperties(parts, beans, environment).warnings().forEach(log::warn);
-            new UnusedBeans(parts, beans, environment).warnings().forEach(log::warn);
+            new UnusedPropertyDetector(parts, beans, environment).warnings().forEach(log::warn);
+            new UnusedBeanDetector(parts, beans, environment).warnings().forEach(log::warn);
         };
     }
 }

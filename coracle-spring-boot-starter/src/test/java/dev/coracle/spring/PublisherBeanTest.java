@@ -146,8 +146,8 @@ class PublisherBeanTest {
 
     @Test
     void nothingIsPublishedOrConfirmedOnceTheOwnContextCloses() throws Exception {
-        var context = new AnnotationConfigApplicationContext(PublisherGate.class);
-        PublisherGate gate = context.getBean(PublisherGate.class);
+        var context = new AnnotationConfigApplicationContext(PublisherLifecycleGuard.class);
+        PublisherLifecycleGuard gate = context.getBean(PublisherLifecycleGuard.class);
         try (var child = new GenericApplicationContext(context)) {
             child.refresh();
         }
@@ -166,7 +166,7 @@ class PublisherBeanTest {
 
     @Test
     void aFailedStartReleasesThePublishersThread() throws Exception {
-        PublisherGate gate = new PublisherGate(new GenericApplicationContext());
+        PublisherLifecycleGuard gate = new PublisherLifecycleGuard(new GenericApplicationContext());
         gate.destroy();
         assertThat(gate.guard(events -> fail("called")).publish(List.of())).isNotDone();
     }
@@ -174,20 +174,21 @@ class PublisherBeanTest {
     @Test
     void aListenerIsCalledDuringASlowStartAndEachOfItsSpringEventsArrivesOnce() {
         try (var context = new AnnotationConfigApplicationContext()) {
-            context.register(PublisherGate.class, Inbox.class);
+            context.register(PublisherLifecycleGuard.class, Inbox.class);
             // Runs when the @EventListener methods are registered, but before the replay.
             context.registerBean(
                     SmartInitializingSingleton.class,
-                    () -> () -> context.getBean(ListenerBeans.class)
+                    () -> () -> context.getBean(ListenerBeanNotifier.class)
                             .forMember()
                             .get(0)
                             .onLeadershipGained(2));
             context.registerBean(RaftListener.class, () -> new Shop().listener(context));
             context.registerBean(
-                    ListenerBeans.class,
-                    () -> new ListenerBeans(context.getBeanProvider(RaftListener.class), context, Duration.ZERO));
+                    ListenerBeanNotifier.class,
+                    () -> new ListenerBeanNotifier(
+                            context.getBeanProvider(RaftListener.class), context, Duration.ZERO));
             context.registerBean("slow", Boolean.class, () -> {
-                context.getBean(ListenerBeans.class).forMember().get(0).onLeadershipGained(1);
+                context.getBean(ListenerBeanNotifier.class).forMember().get(0).onLeadershipGained(1);
                 return true;
             });
             context.refresh();
@@ -212,7 +213,7 @@ class PublisherBeanTest {
 
     @Test
     void aBeanThatWaitsForAPublisherDoesNotHangTheStart() throws Exception {
-        PublisherGate gate = new PublisherGate(new GenericApplicationContext());
+        PublisherLifecycleGuard gate = new PublisherLifecycleGuard(new GenericApplicationContext());
         gate.patience = Duration.ofMillis(1);
         assertThat(gate.guard(Publisher.blocking(events -> {})).publish(List.of()))
                 .isCompleted();
@@ -223,13 +224,14 @@ class PublisherBeanTest {
         try (var context = new AnnotationConfigApplicationContext();
                 Warnings warnings = new Warnings()) {
             var publishing = new FutureTask<>(() -> {
-                PublisherGate gate = (PublisherGate) context.getBeanFactory().getSingleton("gate");
+                PublisherLifecycleGuard gate =
+                        (PublisherLifecycleGuard) context.getBeanFactory().getSingleton("gate");
                 gate.patience = Duration.ZERO;
                 return gate.guard(Publisher.blocking(events -> context.publishEvent(new News("sum"))))
                         .publish(List.of());
             });
             context.register(Inbox.class);
-            context.registerBean("gate", PublisherGate.class);
+            context.registerBean("gate", PublisherLifecycleGuard.class);
             context.registerBean("slow", Boolean.class, () -> {
                 new Thread(publishing).start();
                 assertThatCode(() -> assertThat(warnings.lines.take()).contains("before all beans exist"))
@@ -248,11 +250,11 @@ class PublisherBeanTest {
     void publishersRunBeforeLifecycleBeansStart() {
         try (var context = new AnnotationConfigApplicationContext()) {
             List<Boolean> published = new ArrayList<>();
-            context.register(PublisherGate.class);
+            context.register(PublisherLifecycleGuard.class);
             context.registerBean(SmartLifecycle.class, () -> new SmartLifecycle() {
                 @Override
                 public void start() {
-                    PublisherGate gate = context.getBean(PublisherGate.class);
+                    PublisherLifecycleGuard gate = context.getBean(PublisherLifecycleGuard.class);
                     gate.patience = Duration.ofDays(1);
                     assertThatCode(() -> gate.guard(Publisher.blocking(events -> published.add(true)))
                                     .publish(List.of()))

@@ -371,7 +371,7 @@ class RaftAutoConfigurationTest {
     @Test
     void beansAreTheCodecsOfTheirTypes() {
         bare.withUserConfiguration(TwoCodecs.class).run(context -> {
-            Codecs codecs = new Codecs(context.getBeanFactory(), new Texts());
+            CodecResolver codecs = new CodecResolver(context.getBeanFactory(), new Texts());
             assertThat(codecs.commands()).isSameAs(context.getBean("puts"));
             assertThat(codecs.results()).isSameAs(context.getBean("texts"));
         });
@@ -393,7 +393,7 @@ class RaftAutoConfigurationTest {
     @Test
     void typesThatTheFrameworkKnowsNeedNoCodec() {
         bare.run(context -> {
-            Codecs codecs = new Codecs(context.getBeanFactory(), new Texts());
+            CodecResolver codecs = new CodecResolver(context.getBeanFactory(), new Texts());
             Texts.Put put = new Texts.Put("a");
             assertThat(codecs.commands().decode(codecs.commands().encode(put))).isEqualTo(put);
             assertThat(codecs.results().decode(codecs.results().encode(null))).isNull();
@@ -420,9 +420,9 @@ class RaftAutoConfigurationTest {
     @Test
     void aTypeWithoutACodecIsNamed() {
         bare.run(context -> {
-            assertThat(refusal(() -> new Codecs(context.getBeanFactory(), new Odd<String>()).commands()))
+            assertThat(refusal(() -> new CodecResolver(context.getBeanFactory(), new Odd<String>()).commands()))
                     .contains("Odd leaves the type of its commands open");
-            assertThat(refusal(() -> new Codecs(context.getBeanFactory(), new Odd<String>() {}).results()))
+            assertThat(refusal(() -> new CodecResolver(context.getBeanFactory(), new Odd<String>() {}).results()))
                     .startsWith("the results of the state machine need a bean of type Codec<java.lang.Thread>");
         });
     }

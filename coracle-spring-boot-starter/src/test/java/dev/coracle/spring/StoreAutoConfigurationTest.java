@@ -104,7 +104,7 @@ class StoreAutoConfigurationTest {
 
     @Test
     void theApplicationsInMemoryLeavesTheStoreOnItsDiskAndWarns(@TempDir Path folder) {
-        Logger logger = (Logger) LoggerFactory.getLogger(StoreCheck.class);
+        Logger logger = (Logger) LoggerFactory.getLogger(StorePropertyValidator.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
@@ -203,8 +203,11 @@ class StoreAutoConfigurationTest {
 
     @Test
     void editorsKnowTheProperties() throws Exception {
-        Path classes = Path.of(
-                Group.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+        Path classes = Path.of(ConfigurableRaftGroup.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI());
         assertThat(classes.resolve("META-INF/spring-configuration-metadata.json"))
                 .content()
                 .contains(

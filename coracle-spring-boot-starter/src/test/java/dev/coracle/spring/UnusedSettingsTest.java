@@ -119,7 +119,7 @@ class UnusedSettingsTest {
         Map.of("", RaftProperties.class, "host.", HostProperties.class, "store.", StoreProperties.class)
                 .forEach((prefix, type) -> {
                     for (RecordComponent setting : type.getRecordComponents()) {
-                        String name = Group.APPLICATION.nameOf(prefix + setting.getName());
+                        String name = ConfigurableRaftGroup.APPLICATION.nameOf(prefix + setting.getName());
                         assertThat(Stream.concat(VALUES.stream(), OTHER_VALUES.stream()))
                                 .as(name)
                                 .anyMatch(value ->
@@ -148,7 +148,7 @@ class UnusedSettingsTest {
             for (String value : values) {
                 MockEnvironment given = new MockEnvironment();
                 TestPropertyValues.of("coracle." + value).applyTo(given);
-                if (new UnusedProperties(StartedParts.of(beans), beans, given)
+                if (new UnusedPropertyDetector(AutoConfiguredComponents.of(beans), beans, given)
                                 .warnings()
                                 .isEmpty()
                         && settingsOf(shape, given).equals(defaults)) {
@@ -162,7 +162,9 @@ class UnusedSettingsTest {
 
     /** What the builders of a shape get from the properties, or the reason why they refuse them. */
     private static String settingsOf(Shape shape, MockEnvironment given) {
-        Group group = shape == Shape.STORE || shape == Shape.STORE_CLIENT ? Group.STORE : Group.APPLICATION;
+        ConfigurableRaftGroup group = shape == Shape.STORE || shape == Shape.STORE_CLIENT
+                ? ConfigurableRaftGroup.STORE
+                : ConfigurableRaftGroup.APPLICATION;
         TestPropertyValues.of(group.nameOf("client.addresses") + "=127.0.0.1:9").applyTo(given);
         RaftProperties properties = Binder.get(given).bindOrCreate(group.prefix(), RaftProperties.class);
         try {
@@ -176,12 +178,12 @@ class UnusedSettingsTest {
                 return describe(client, shape);
             }
             RaftHostBuilder host = RaftHost.builder();
-            HostSettings.applyTo(host, properties);
-            StoreCheck.runOnHost(given);
+            HostPropertiesMapper.applyTo(host, properties);
+            StorePropertyValidator.runOnHost(given);
             RaftProperties store = Binder.get(given).bindOrCreate(StoreProperties.PREFIX, RaftProperties.class);
             var type = shape == Shape.MACHINE_ON_HOST
-                    ? HostSettings.ofApplication(CARTS, properties)
-                    : HostSettings.withSnapshots(CARTS, store);
+                    ? HostPropertiesMapper.ofApplication(CARTS, properties)
+                    : HostPropertiesMapper.withSnapshots(CARTS, store);
             return describe(field(host, "settings"), shape)
                     + describe(field(field(type, "type"), "template"), shape)
                     + store.requestTimeout();

@@ -28,10 +28,10 @@ public final class FailureReporter implements TestExecutionListener {
     private final PrintStream console = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
 
     /** The captured output of each running test. */
-    private final Map<TestIdentifier, Excerpt> ofTests = new ConcurrentHashMap<>();
+    private final Map<TestIdentifier, TruncatedOutputBuffer> ofTests = new ConcurrentHashMap<>();
 
     /** The output that the running test class has printed outside its tests, such as a seed chosen once per class. */
-    private volatile Excerpt ofClass = new Excerpt();
+    private volatile TruncatedOutputBuffer ofClass = new TruncatedOutputBuffer();
 
     private volatile boolean enabled;
 
@@ -51,15 +51,15 @@ public final class FailureReporter implements TestExecutionListener {
     @Override
     public void executionStarted(TestIdentifier started) {
         if (started.isTest()) {
-            ofTests.put(started, new Excerpt());
+            ofTests.put(started, new TruncatedOutputBuffer());
         } else if (started.getSource().orElse(null) instanceof ClassSource) {
-            ofClass = new Excerpt();
+            ofClass = new TruncatedOutputBuffer();
         }
     }
 
     @Override
     public void executionFinished(TestIdentifier finished, TestExecutionResult result) {
-        Excerpt ofTest = ofTests.remove(finished);
+        TruncatedOutputBuffer ofTest = ofTests.remove(finished);
         if (!enabled || result.getStatus() != TestExecutionResult.Status.FAILED) {
             return;
         }

@@ -17,10 +17,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A wrapper around the default file system that routes all operations through a {@link WindowsProvider}. */
+/** A wrapper around the default file system that routes all operations through a {@link WindowsFileSystemProvider}. */
 final class WindowsFileSystem extends FileSystem {
     private final FileSystem real = FileSystems.getDefault();
-    private final WindowsProvider provider = new WindowsProvider(this);
+    private final WindowsFileSystemProvider provider = new WindowsFileSystemProvider(this);
 
     private record Wrapper(WindowsFileSystem files, Path path) implements InvocationHandler {
         @Override

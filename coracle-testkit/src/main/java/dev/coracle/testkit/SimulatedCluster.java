@@ -7,10 +7,10 @@ import dev.coracle.RaftBuilder;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.StopReason;
-import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.check.StateMachineChecker;
-import dev.coracle.testkit.internal.cluster.Cluster;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,10 +44,10 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
      * The default length of a tick, the unit in which members measure Raft's timeouts. An election timeout is ten
      * ticks.
      */
-    public static final Duration TICK = Timing.TICK;
+    public static final Duration TICK = SimulationTimeouts.TICK;
 
-    private final Cluster<C, R> cluster;
-    private final Processes processes;
+    private final SingleGroupCluster<C, R> cluster;
+    private final SimulationEnvironment processes;
 
     /**
      * Creates a cluster that has no hosts yet.
@@ -61,16 +61,17 @@ public final class SimulatedCluster<C, R extends @Nullable Object> implements Au
             Codec<C> commands,
             Codec<R> results,
             UnaryOperator<RaftBuilder<C, R, ? extends StateMachine<C, R>>> settings) {
-        this(new Cluster<>(new Processes(seed), commands, results, host -> machines.get(), settings));
+        this(new SingleGroupCluster<>(
+                new SimulationEnvironment(seed), commands, results, host -> machines.get(), settings));
     }
 
-    SimulatedCluster(Cluster<C, R> cluster) {
+    SimulatedCluster(SingleGroupCluster<C, R> cluster) {
         this.cluster = cluster;
         this.processes = cluster.processes();
     }
 
     /** Returns the internal {@code Cluster} to which this class delegates. Only the testkit's own tests use it. */
-    Cluster<C, R> internals() {
+    SingleGroupCluster<C, R> internals() {
         return cluster;
     }
 

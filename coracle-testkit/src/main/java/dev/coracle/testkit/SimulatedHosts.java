@@ -8,8 +8,8 @@ import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
 import dev.coracle.store.internal.member.HostedStoreService;
 import dev.coracle.store.internal.wire.Wire;
-import dev.coracle.testkit.internal.cluster.HostCluster;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * {@link AssertionError} is thrown if a check fails. Use an instance from one thread at a time.
  */
 public final class SimulatedHosts implements AutoCloseable {
-    private final Processes processes;
-    private final HostCluster cluster;
+    private final SimulationEnvironment processes;
+    private final MultiGroupCluster cluster;
     private final int founders;
 
     /**
@@ -41,8 +41,8 @@ public final class SimulatedHosts implements AutoCloseable {
             throw new IllegalArgumentException("count: " + count + " must be from 1 to 9");
         }
         founders = count;
-        processes = new Processes(seed);
-        cluster = new HostCluster(processes, (host, builder) -> settings.accept(builder));
+        processes = new SimulationEnvironment(seed);
+        cluster = new MultiGroupCluster(processes, (host, builder) -> settings.accept(builder));
         for (int i = 0; i < count; i++) {
             processes.addHost();
         }
@@ -91,7 +91,7 @@ public final class SimulatedHosts implements AutoCloseable {
 
     private <C, R extends @Nullable Object> SimulatedHosts declare(
             String name, GroupType<C, R, ?> type, int shards, Codec<C> commands, Codec<R> results) {
-        HostCluster.groupNames(name, shards).forEach(group -> cluster.newGroup(group, commands, results));
+        MultiGroupCluster.groupNames(name, shards).forEach(group -> cluster.newGroup(group, commands, results));
         cluster.declare(name, shards, host -> type);
         return this;
     }
@@ -162,7 +162,7 @@ public final class SimulatedHosts implements AutoCloseable {
         return processes.runUntil(condition, atMost);
     }
 
-    Processes processes() {
+    SimulationEnvironment processes() {
         return processes;
     }
 

@@ -2,7 +2,7 @@ package dev.coracle.testkit;
 
 import dev.coracle.store.Store;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 
 /**
@@ -22,7 +22,7 @@ import java.time.Duration;
  * }</pre>
  */
 public final class SimulatedStore implements AutoCloseable {
-    private final Processes processes;
+    private final SimulationEnvironment processes;
     private final StoreCluster stores;
     private final SimulatedCluster<?, ?> cluster;
 
@@ -34,7 +34,7 @@ public final class SimulatedStore implements AutoCloseable {
      * @throws IllegalArgumentException if the count is not from 1 to 9, or the TTL is out of range
      */
     public SimulatedStore(long seed, int count, Duration leaseTtl) {
-        processes = new Processes(seed);
+        processes = new SimulationEnvironment(seed);
         stores = new StoreCluster(processes, leaseTtl, builder -> builder);
         cluster = new SimulatedCluster<>(stores.cluster());
         if (count < 1 || count > 9) {

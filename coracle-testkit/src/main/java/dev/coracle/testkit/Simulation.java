@@ -2,20 +2,20 @@ package dev.coracle.testkit;
 
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.internal.application.RegisterWorkload;
-import dev.coracle.testkit.internal.bank.Bank;
-import dev.coracle.testkit.internal.bank.HeapAccount;
+import dev.coracle.testkit.internal.bank.InMemoryAccount;
+import dev.coracle.testkit.internal.bank.SimulatedBank;
 import dev.coracle.testkit.internal.base.DeltaDebugging;
-import dev.coracle.testkit.internal.base.MutedLogs;
-import dev.coracle.testkit.internal.base.Plan;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.run.EffectsRun;
-import dev.coracle.testkit.internal.run.HostRun;
-import dev.coracle.testkit.internal.run.OperationsRun;
-import dev.coracle.testkit.internal.run.PodRun;
-import dev.coracle.testkit.internal.run.RoomRun;
-import dev.coracle.testkit.internal.run.SeedRun;
-import dev.coracle.testkit.internal.run.StoreRun;
-import dev.coracle.testkit.internal.run.WorkloadRun;
+import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
+import dev.coracle.testkit.internal.base.LogOutputSuppressor;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.run.AdminOperationsSimulation;
+import dev.coracle.testkit.internal.run.KeyValueStoreSimulation;
+import dev.coracle.testkit.internal.run.LowCapacitySimulation;
+import dev.coracle.testkit.internal.run.MultiGroupSimulation;
+import dev.coracle.testkit.internal.run.OutboxAndTimerSimulation;
+import dev.coracle.testkit.internal.run.SeededSimulationRun;
+import dev.coracle.testkit.internal.run.StatefulSetSimulation;
+import dev.coracle.testkit.internal.run.WorkloadSimulation;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.EnumSet;
@@ -40,16 +40,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Simulation<C, R extends @Nullable Object, S extends StateMachine<C, R>> {
     /** The time limit for a cluster to recover, counted from the moment when all faults have ended. */
-    public static final Duration CALM = Timing.RECOVERY_LIMIT;
+    public static final Duration CALM = SimulationTimeouts.RECOVERY_LIMIT;
 
-    private final SeedRun.Factory worlds;
+    private final SeededSimulationRun.Factory worlds;
     private final Set<Fault> faults;
     private final int hosts;
-    private final Plan plan;
+    private final FaultAndOperationFilter plan;
     private final @Nullable Consumer<String> diary;
 
     private Simulation(
-            SeedRun.Factory worlds, Set<Fault> faults, int hosts, Plan plan, @Nullable Consumer<String> diary) {
+            SeededSimulationRun.Factory worlds,
+            Set<Fault> faults,
+            int hosts,
+            FaultAndOperationFilter plan,
+            @Nullable Consumer<String> diary) {
         this.plan = plan;
         this.worlds = worlds;
         this.faults = faults;
@@ -66,10 +70,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Simulation<C, R, S> of(
             Supplier<? extends Workload<C, R, S>> workloads) {
         return new Simulation<>(
-                (seed, options) -> new WorkloadRun<>(workloads.get(), seed, options, false),
+                (seed, options) -> new WorkloadSimulation<>(workloads.get(), seed, options, false),
                 EnumSet.allOf(Fault.class),
                 0,
-                Plan.ALL,
+                FaultAndOperationFilter.ALL,
                 null);
     }
 
@@ -88,10 +92,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
         // Pad the commands, so that leaders send checkpoints. A leader sends one only if it is smaller than the log
         // entries that the follower lacks.
         return new Simulation<>(
-                (seed, options) -> new WorkloadRun<>(new RegisterWorkload(500), seed, options, true),
+                (seed, options) -> new WorkloadSimulation<>(new RegisterWorkload(500), seed, options, true),
                 EnumSet.allOf(Fault.class),
                 0,
-                Plan.ALL,
+                FaultAndOperationFilter.ALL,
                 null);
     }
 
@@ -112,7 +116,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * with {@link #only}, select those client faults through {@code operationNumbers}, not {@code faultNumbers}.
      */
     public static Simulation<?, ?, ?> ofSharedStructures() {
-        return new Simulation<>(StoreRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+        return new Simulation<>(
+                KeyValueStoreSimulation::new, EnumSet.allOf(Fault.class), 0, FaultAndOperationFilter.ALL, null);
     }
 
     /**
@@ -122,7 +127,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * which is at least three.
      */
     public static Simulation<?, ?, ?> ofPods() {
-        return new Simulation<>(PodRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+        return new Simulation<>(
+                StatefulSetSimulation::new, EnumSet.allOf(Fault.class), 0, FaultAndOperationFilter.ALL, null);
     }
 
     /**
@@ -132,10 +138,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      */
     public static Simulation<?, ?, ?> ofHosts() {
         return new Simulation<>(
-                (seed, options) -> new HostRun<>(() -> new RegisterWorkload(100), seed, options, true),
+                (seed, options) -> new MultiGroupSimulation<>(() -> new RegisterWorkload(100), seed, options, true),
                 EnumSet.allOf(Fault.class),
                 0,
-                Plan.ALL,
+                FaultAndOperationFilter.ALL,
                 null);
     }
 
@@ -145,7 +151,8 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * the cluster to an older state.
      */
     public static Simulation<?, ?, ?> ofEffects() {
-        return new Simulation<>(EffectsRun::new, EnumSet.allOf(Fault.class), 0, Plan.ALL, null);
+        return new Simulation<>(
+                OutboxAndTimerSimulation::new, EnumSet.allOf(Fault.class), 0, FaultAndOperationFilter.ALL, null);
     }
 
     /**
@@ -160,13 +167,14 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     public static Simulation<?, ?, ?> ofPlacement() {
         return new Simulation<>(
                 (seed, options) -> seed % 4 == 3
-                        ? new EffectsRun(seed, options, true)
+                        ? new OutboxAndTimerSimulation(seed, options, true)
                         : seed % 8 == 0 && options.hosts() == 0
-                                ? new RoomRun(seed, options)
-                                : new HostRun<>(() -> new RegisterWorkload(100), seed, options, true, true),
+                                ? new LowCapacitySimulation(seed, options)
+                                : new MultiGroupSimulation<>(
+                                        () -> new RegisterWorkload(100), seed, options, true, true),
                 EnumSet.allOf(Fault.class),
                 0,
-                Plan.ALL,
+                FaultAndOperationFilter.ALL,
                 null);
     }
 
@@ -180,11 +188,11 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      */
     public static Simulation<?, ?, ?> ofBank() {
         return new Simulation<>(
-                (seed, options) ->
-                        new OperationsRun(seed, options, (site, random) -> new Bank(site, HeapAccount::new, random)),
+                (seed, options) -> new AdminOperationsSimulation(
+                        seed, options, (site, random) -> new SimulatedBank(site, InMemoryAccount::new, random)),
                 EnumSet.allOf(Fault.class),
                 0,
-                Plan.ALL,
+                FaultAndOperationFilter.ALL,
                 null);
     }
 
@@ -196,10 +204,10 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
     public static <C, R extends @Nullable Object, S extends StateMachine<C, R>> Simulation<C, R, S> ofHosts(
             Supplier<? extends Workload<C, R, S>> workloads) {
         return new Simulation<>(
-                (seed, options) -> new HostRun<>(workloads, seed, options, false),
+                (seed, options) -> new MultiGroupSimulation<>(workloads, seed, options, false),
                 EnumSet.allOf(Fault.class),
                 0,
-                Plan.ALL,
+                FaultAndOperationFilter.ALL,
                 null);
     }
 
@@ -229,7 +237,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      * of numbers such as {@code 3,7-9}.
      */
     public Simulation<C, R, S> only(String faultNumbers, String operationNumbers) {
-        Plan chosen = new Plan(Plan.parse("faults", faultNumbers), Plan.parse("operations", operationNumbers));
+        FaultAndOperationFilter chosen = new FaultAndOperationFilter(
+                FaultAndOperationFilter.parse("faults", faultNumbers),
+                FaultAndOperationFilter.parse("operations", operationNumbers));
         return new Simulation<>(worlds, faults, hosts, chosen, diary);
     }
 
@@ -257,23 +267,23 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
      */
     SeedReport run(long seed, Consumer<Set<String>> calls) {
         return quietly(() -> {
-            SeedRun world = open(seed, plan, diary);
+            SeededSimulationRun world = open(seed, plan, diary);
             SeedReport report = run(seed, world);
             calls.accept(world.callsDuringFaults());
             return report;
         });
     }
 
-    private SeedRun open(long seed, Plan chosen, @Nullable Consumer<String> lines) {
+    private SeededSimulationRun open(long seed, FaultAndOperationFilter chosen, @Nullable Consumer<String> lines) {
         // Copy the faults into an EnumSet, so that a run does not depend on the iteration order of the set that the
         // user passed in.
         Set<Fault> ordered = EnumSet.noneOf(Fault.class);
         ordered.addAll(faults);
-        return worlds.open(seed, new SeedRun.Options(ordered, hosts, chosen, lines));
+        return worlds.open(seed, new SeededSimulationRun.Options(ordered, hosts, chosen, lines));
     }
 
     private <T> T quietly(Supplier<T> runs) {
-        return diary == null ? MutedLogs.during(runs) : runs.get();
+        return diary == null ? LogOutputSuppressor.during(runs) : runs.get();
     }
 
     /**
@@ -286,7 +296,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
 
     private Shrunk minimize(long seed, int runs) {
         int[] left = {runs - 1};
-        SeedRun whole = open(seed, plan, null);
+        SeededSimulationRun whole = open(seed, plan, null);
         Violation[] found = {violationOf(seed, whole)};
         if (found[0] == null) {
             throw new IllegalArgumentException("seed " + seed + " does not fail");
@@ -305,7 +315,9 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
                 if (left[0]-- <= 0) {
                     return false;
                 }
-                Plan smaller = reduced == 0 ? new Plan(subset, least[1]) : new Plan(least[0], subset);
+                FaultAndOperationFilter smaller = reduced == 0
+                        ? new FaultAndOperationFilter(subset, least[1])
+                        : new FaultAndOperationFilter(least[0], subset);
                 Violation violation = violationOf(seed, open(seed, smaller, null));
                 if (violation != null && violation.invariant() == broken) {
                     found[0] = violation;
@@ -316,14 +328,14 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
         }
         return new Shrunk(
                 found[0],
-                Plan.format(least[0]),
+                FaultAndOperationFilter.format(least[0]),
                 least[0].cardinality(),
-                Plan.format(least[1]),
+                FaultAndOperationFilter.format(least[1]),
                 least[1].cardinality(),
                 runs - Math.max(0, left[0]));
     }
 
-    private @Nullable Violation violationOf(long seed, SeedRun world) {
+    private @Nullable Violation violationOf(long seed, SeededSimulationRun world) {
         try {
             run(seed, world);
             return null;
@@ -332,7 +344,7 @@ public final class Simulation<C, R extends @Nullable Object, S extends StateMach
         }
     }
 
-    private SeedReport run(long seed, SeedRun world) {
+    private SeedReport run(long seed, SeededSimulationRun world) {
         try {
             return world.run();
         } catch (Violation broken) {

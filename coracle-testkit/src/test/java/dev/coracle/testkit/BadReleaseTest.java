@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.RaftStatus;
-import dev.coracle.testkit.internal.application.RegisterMachine;
-import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -17,17 +17,17 @@ import org.junit.jupiter.api.Test;
 /** Restarts simulated hosts with a release that cannot create one group's state machine. */
 @Tag("slow")
 class BadReleaseTest {
-    private static final Duration BEYOND_PATIENCE = Timing.REQUEST_TIMEOUT.multipliedBy(8);
+    private static final Duration BEYOND_PATIENCE = SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(8);
     private static final List<Integer> ALL = List.of(0, 1, 2);
 
     private boolean broken;
-    private final GroupType<String, String, RegisterMachine> type = GroupType.of(
+    private final GroupType<String, String, RegisterStateMachine> type = GroupType.of(
             "registers",
             group -> {
                 if (broken && group.equals("carts/1")) {
                     throw new IllegalStateException("a library is missing");
                 }
-                return new RegisterMachine();
+                return new RegisterStateMachine();
             },
             Codec.utf8(),
             Codec.utf8());
@@ -70,7 +70,7 @@ class BadReleaseTest {
     void aGroupThatHasStoppedEverywhereTakesNoHostOutOfService() {
         ALL.forEach(hosts::kill);
         ALL.forEach(hosts::start);
-        hosts.run(Timing.REQUEST_TIMEOUT.multipliedBy(3));
+        hosts.run(SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(3));
         assertThat(ALL).allMatch(host -> status(host).isReady());
     }
 

@@ -2,7 +2,7 @@ package dev.coracle.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.testkit.internal.operations.Operation;
+import dev.coracle.testkit.internal.operations.AdminOperationType;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -32,8 +32,9 @@ class BankSimulationTest {
     @Tag("long")
     @Tag("background")
     void everyOperationTakesPlace() {
-        List<String> expected =
-                Stream.of(Operation.values()).map(Operation::name).toList();
+        List<String> expected = Stream.of(AdminOperationType.values())
+                .map(AdminOperationType::name)
+                .toList();
         Set<String> operations = new TreeSet<>();
         for (long seed = 2; seed <= MAX_SEEDS && !operations.containsAll(expected); seed++) {
             var unused = run(seed, operations);

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.application.DiskMachines;
-import dev.coracle.testkit.internal.application.RegisterMachine;
-import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
+import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -81,12 +81,12 @@ class CheckpointCrashTest {
     private static final class Run implements AutoCloseable {
         private final SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
                 1,
-                RegisterMachine::new,
+                RegisterStateMachine::new,
                 Codec.utf8(),
                 Codec.utf8(),
                 builder -> builder.catchUpEntries(0).segmentBytes(8_192));
-        private final DiskMachines machines =
-                new DiskMachines(cluster.internals().processes(), new SplittableRandom(1));
+        private final DiskStateMachineFactory machines =
+                new DiskStateMachineFactory(cluster.internals().processes(), new SplittableRandom(1));
         private int written;
         private boolean reached;
 
@@ -116,7 +116,7 @@ class CheckpointCrashTest {
             if (act == Act.START) {
                 write();
                 cluster.kill(victim);
-                disk.process().createDirectories(MemberFiles.CHECKPOINTS.resolve("00000000000000ff-1.tmp/half"));
+                disk.process().createDirectories(MemberFilePaths.CHECKPOINTS.resolve("00000000000000ff-1.tmp/half"));
             } else if (act == Act.SNAPSHOT) {
                 write();
             } else {
@@ -184,7 +184,7 @@ class CheckpointCrashTest {
                 assertThat(cluster.startFailure(host)).isNull();
                 until(() -> cluster.leader() >= 0);
                 CompletableFuture<String> count =
-                        cluster.member(host, RegisterMachine.class).read(state -> state.get("count"));
+                        cluster.member(host, RegisterStateMachine.class).read(state -> state.get("count"));
                 assertThat(count.join()).isEqualTo(String.valueOf(written));
             }
         }

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.Codec;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.application.DiskMachines;
-import dev.coracle.testkit.internal.application.RegisterMachine;
-import dev.coracle.testkit.internal.application.Tables;
-import dev.coracle.testkit.internal.base.MemberFiles;
-import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
+import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.testkit.internal.application.SimulatedLsmStorage;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,11 +30,12 @@ class CheckpointDamageTest {
 
     private final SimulatedCluster<String, String> cluster = new SimulatedCluster<>(
             1,
-            RegisterMachine::new,
+            RegisterStateMachine::new,
             Codec.utf8(),
             Codec.utf8(),
             builder -> builder.catchUpEntries(0).segmentBytes(8_192));
-    private final DiskMachines machines = new DiskMachines(cluster.internals().processes(), new SplittableRandom(1));
+    private final DiskStateMachineFactory machines =
+            new DiskStateMachineFactory(cluster.internals().processes(), new SplittableRandom(1));
     private int leader;
     private int behind;
     private int other;
@@ -82,7 +83,9 @@ class CheckpointDamageTest {
 
     private void failReads(Predicate<Path> which) {
         cluster.internals().processes().host(leader).disk().setFault((operation, path) -> {
-            if (operation == SimDisk.Operation.READ && path.startsWith(MemberFiles.CHECKPOINTS) && which.test(path)) {
+            if (operation == SimDisk.Operation.READ
+                    && path.startsWith(MemberFilePaths.CHECKPOINTS)
+                    && which.test(path)) {
                 throw new IOException("Input/output error");
             }
         });
@@ -98,7 +101,7 @@ class CheckpointDamageTest {
     }
 
     private void rotTable(int host) {
-        Path table = first(host, first(host, MemberFiles.CHECKPOINTS).resolve(Tables.TABLES));
+        Path table = first(host, first(host, MemberFilePaths.CHECKPOINTS).resolve(SimulatedLsmStorage.TABLES));
         assertThat(cluster.internals().processes().host(host).disk().rot(table, 10, 0))
                 .isTrue();
         cluster.internals().setDamaged(host, true);
@@ -106,7 +109,7 @@ class CheckpointDamageTest {
 
     @Test
     void anUnreadableCopyIsReplacedThoughNothingCanBeCommitted() {
-        Path manifest = first(leader, MemberFiles.CHECKPOINTS).resolve(Tables.MANIFEST);
+        Path manifest = first(leader, MemberFilePaths.CHECKPOINTS).resolve(SimulatedLsmStorage.MANIFEST);
         failReads(manifest::equals);
         cluster.kill(other);
 
@@ -156,8 +159,8 @@ class CheckpointDamageTest {
         for (int i = 0; i < 100; i++) {
             Duration before = cluster.time();
             cluster.member(other).propose("put a new").join();
-            stalls += cluster.time().minus(before).toNanos() > Timing.ELECTION_NANOS / 2 ? 1 : 0;
-            cluster.run(Duration.ofNanos(Timing.ELECTION_NANOS / 2));
+            stalls += cluster.time().minus(before).toNanos() > SimulationTimeouts.ELECTION_NANOS / 2 ? 1 : 0;
+            cluster.run(Duration.ofNanos(SimulationTimeouts.ELECTION_NANOS / 2));
         }
         assertThat(stalls).as("offers of leadership in 50 election timeouts").isLessThan(3);
     }

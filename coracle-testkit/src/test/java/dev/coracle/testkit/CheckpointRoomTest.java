@@ -6,10 +6,10 @@ import dev.coracle.Codec;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.application.DiskMachines;
-import dev.coracle.testkit.internal.application.RegisterMachine;
-import dev.coracle.testkit.internal.base.MemberFiles;
-import dev.coracle.testkit.internal.world.SnapshotReception;
+import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
+import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
+import dev.coracle.testkit.internal.world.SnapshotReceiverLimits;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
@@ -37,7 +37,7 @@ class CheckpointRoomTest {
     @MethodSource("seeds")
     void aMemberWithRoomForTwoCopiesCatchesUpAndKeepsOneCheckpoint(int seed) {
         try (SimulatedCluster<String, String> cluster = newCluster(seed)) {
-            DiskMachines machines = start(cluster);
+            DiskStateMachineFactory machines = start(cluster);
             int leader = cluster.leader();
             int successor = (leader + 1) % 3;
             int behind = (leader + 2) % 3;
@@ -51,7 +51,7 @@ class CheckpointRoomTest {
             write(cluster, seed % 2);
             cluster.member(successor).snapshot().join();
 
-            SnapshotReception reception =
+            SnapshotReceiverLimits reception =
                     cluster.internals().processes().host(behind).reception();
             reception.limitRoom(Assertions::fail);
             reception.setDelays(new SplittableRandom(seed));
@@ -64,14 +64,14 @@ class CheckpointRoomTest {
 
             until(cluster, () -> machines.counts().installed() > 0 && cluster.leader() == successor);
             SimDisk disk = cluster.internals().processes().host(behind).disk();
-            until(cluster, () -> disk.durableNames(MemberFiles.SNAPSHOTS).size() == 1);
+            until(cluster, () -> disk.durableNames(MemberFilePaths.SNAPSHOTS).size() == 1);
         }
     }
 
     @Test
     void aCopyOfAStateThatHasShrunkIsReplacedToMakeRoom() {
         try (SimulatedCluster<String, String> cluster = newCluster(1)) {
-            DiskMachines machines = start(cluster);
+            DiskStateMachineFactory machines = start(cluster);
             int leader = cluster.leader();
             int behind = (leader + 1) % 3;
             cluster.internals().processes().host(behind).disk().setHardLinks(false);
@@ -98,8 +98,8 @@ class CheckpointRoomTest {
 
             startAloneWithEmptyLog(disk);
 
-            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).isEmpty();
-            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).isEmpty();
+            assertThat(disk.process().list(MemberFilePaths.SNAPSHOTS)).isEmpty();
+            assertThat(disk.process().list(MemberFilePaths.CHECKPOINTS)).isEmpty();
         }
     }
 
@@ -109,17 +109,17 @@ class CheckpointRoomTest {
             int joiner = killJoinerWithCheckpoint(cluster);
             SimDisk disk = cluster.internals().processes().host(joiner).disk();
             removeLog(disk);
-            disk.remove(MemberFiles.DIRECTORY.resolve("cluster"));
+            disk.remove(MemberFilePaths.DIRECTORY.resolve("cluster"));
             cluster.startJoining(joiner, List.of(0, 1, 2));
-            until(cluster, () -> disk.durableNames(MemberFiles.DIRECTORY).contains("wal.synced"));
+            until(cluster, () -> disk.durableNames(MemberFilePaths.DIRECTORY).contains("wal.synced"));
             cluster.isolate(joiner);
             cluster.run(Duration.ofSeconds(1));
             cluster.kill(joiner);
 
             startAloneWithEmptyLog(disk);
 
-            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).hasSize(1);
-            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFilePaths.SNAPSHOTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFilePaths.CHECKPOINTS)).hasSize(1);
         }
     }
 
@@ -131,21 +131,21 @@ class CheckpointRoomTest {
             disk = former.internals().processes().host(joiner).disk();
         }
         removeLog(disk);
-        disk.remove(MemberFiles.DIRECTORY.resolve("cluster"));
+        disk.remove(MemberFilePaths.DIRECTORY.resolve("cluster"));
         try (SimulatedCluster<String, String> cluster = newCluster(2)) {
             start(cluster);
             int joiner = cluster.addHost();
             cluster.internals().processes().host(joiner).replaceDisk(disk);
             cluster.startJoining(joiner, List.of(0, 1, 2));
-            until(cluster, () -> disk.durableNames(MemberFiles.DIRECTORY).contains("wal.synced"));
+            until(cluster, () -> disk.durableNames(MemberFilePaths.DIRECTORY).contains("wal.synced"));
             cluster.isolate(joiner);
             cluster.run(Duration.ofSeconds(1));
             cluster.kill(joiner);
 
             startAloneWithEmptyLog(disk);
 
-            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).hasSize(1);
-            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFilePaths.SNAPSHOTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFilePaths.CHECKPOINTS)).hasSize(1);
         }
     }
 
@@ -160,8 +160,8 @@ class CheckpointRoomTest {
 
             startAloneWithEmptyLog(disk);
 
-            assertThat(disk.process().list(MemberFiles.SNAPSHOTS)).hasSize(1);
-            assertThat(disk.process().list(MemberFiles.CHECKPOINTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFilePaths.SNAPSHOTS)).hasSize(1);
+            assertThat(disk.process().list(MemberFilePaths.CHECKPOINTS)).hasSize(1);
         }
     }
 
@@ -175,7 +175,7 @@ class CheckpointRoomTest {
         processes.host(joiner).reception().killAtNextStored(() -> processes.kill(joiner));
         cluster.startJoining(joiner, List.of(0, 1, 2));
         until(cluster, () -> !cluster.isUp(joiner));
-        assertThat(processes.host(joiner).disk().durableNames(MemberFiles.SNAPSHOTS))
+        assertThat(processes.host(joiner).disk().durableNames(MemberFilePaths.SNAPSHOTS))
                 .hasSize(1);
         return joiner;
     }
@@ -184,11 +184,13 @@ class CheckpointRoomTest {
     private static void startAloneWithEmptyLog(SimDisk disk) throws StorageException {
         removeLog(disk);
         Disk files = disk.process();
-        FileSnapshotStore snapshots = FileSnapshotStore.open(files, MemberFiles.SNAPSHOTS, 0);
-        WalLogStore.open(files, MemberFiles.LOG, snapshots, WalOptions.DEFAULTS.withSegmentBytes(65_536))
+        FileSnapshotStore snapshots = FileSnapshotStore.open(files, MemberFilePaths.SNAPSHOTS, 0);
+        WalLogStore.open(files, MemberFilePaths.LOG, snapshots, WalOptions.DEFAULTS.withSegmentBytes(65_536))
                 .close();
         try (SimulatedCluster<String, String> alone = newCluster(1)) {
-            alone.internals().setDiskMachines(new DiskMachines(alone.internals().processes(), new SplittableRandom(1)));
+            alone.internals()
+                    .setDiskMachines(
+                            new DiskStateMachineFactory(alone.internals().processes(), new SplittableRandom(1)));
             IntStream.range(0, 4).forEach(host -> alone.addHost());
             alone.internals().processes().host(3).replaceDisk(disk);
             alone.startJoining(3, List.of(0, 1, 2));
@@ -199,17 +201,18 @@ class CheckpointRoomTest {
     }
 
     private static void removeLog(SimDisk disk) {
-        disk.remove(MemberFiles.LOG);
-        disk.remove(MemberFiles.DIRECTORY.resolve("wal.synced"));
+        disk.remove(MemberFilePaths.LOG);
+        disk.remove(MemberFilePaths.DIRECTORY.resolve("wal.synced"));
     }
 
     private static SimulatedCluster<String, String> newCluster(int seed) {
         return new SimulatedCluster<>(
-                seed, RegisterMachine::new, Codec.utf8(), Codec.utf8(), builder -> builder.catchUpEntries(0));
+                seed, RegisterStateMachine::new, Codec.utf8(), Codec.utf8(), builder -> builder.catchUpEntries(0));
     }
 
-    private static DiskMachines start(SimulatedCluster<String, String> cluster) {
-        DiskMachines machines = new DiskMachines(cluster.internals().processes(), new SplittableRandom(1));
+    private static DiskStateMachineFactory start(SimulatedCluster<String, String> cluster) {
+        DiskStateMachineFactory machines =
+                new DiskStateMachineFactory(cluster.internals().processes(), new SplittableRandom(1));
         assertThat(machines.comesFromHeap()).isFalse();
         cluster.internals().setDiskMachines(machines);
         IntStream.range(0, 3).forEach(host -> cluster.addHost());

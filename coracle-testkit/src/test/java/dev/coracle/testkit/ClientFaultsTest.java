@@ -11,7 +11,7 @@ import dev.coracle.Network;
 import dev.coracle.RaftClient;
 import dev.coracle.StateMachine;
 import dev.coracle.World;
-import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.transport.grpc.CallException;
 import io.grpc.ChannelCredentials;
 import java.io.ByteArrayOutputStream;
@@ -124,7 +124,7 @@ class ClientFaultsTest {
         Duration before = cluster.time();
         operator(follower).backup(new ByteArrayOutputStream());
         // Recording its time waits for the frozen member for an election timeout.
-        assertThat(cluster.time().minus(before)).isLessThan(SECOND.plusNanos(Timing.ELECTION_NANOS));
+        assertThat(cluster.time().minus(before)).isLessThan(SECOND.plusNanos(SimulationTimeouts.ELECTION_NANOS));
 
         int joiner = cluster.addHost();
         cluster.startJoining(joiner, List.of(follower, leader));

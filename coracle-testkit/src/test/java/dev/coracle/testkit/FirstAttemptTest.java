@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.store.Store;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class FirstAttemptTest {
     @Test
     void onlyTheFirstAttemptOfAProcessWaitsForTheRequestTimeout() {
-        Processes processes = new Processes(1);
+        SimulationEnvironment processes = new SimulationEnvironment(1);
         StoreCluster stores = new StoreCluster(processes, Duration.ofMinutes(1), builder -> builder);
         try (var cluster = stores.cluster()) {
             processes.addHost();

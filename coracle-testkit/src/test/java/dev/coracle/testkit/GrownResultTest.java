@@ -6,8 +6,8 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.QueryableStateMachine;
 import dev.coracle.RaftClient;
-import dev.coracle.testkit.internal.cluster.HostCluster;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
@@ -54,9 +54,9 @@ class GrownResultTest {
         GroupType<Long, LaterPage, Answering<LaterPage>> later =
                 GroupType.of("pages", group -> new Answering<>(LATER), Codec.int64(), Codec.records(LaterPage.class));
         Codec<Object> unchecked = Codec.of(result -> new byte[0], bytes -> PAGE);
-        Processes processes = new Processes(1);
-        try (HostCluster hosts = new HostCluster(processes, (host, builder) -> {})) {
-            HostCluster.groupNames("pages", 3).forEach(shard -> hosts.newGroup(shard, Codec.int64(), unchecked));
+        SimulationEnvironment processes = new SimulationEnvironment(1);
+        try (MultiGroupCluster hosts = new MultiGroupCluster(processes, (host, builder) -> {})) {
+            MultiGroupCluster.groupNames("pages", 3).forEach(shard -> hosts.newGroup(shard, Codec.int64(), unchecked));
             hosts.declare("pages", 3, host -> host.equals(processes.host(0)) ? earlier : later);
             IntStream.range(0, 3).forEach(host -> processes.addHost());
             IntStream.range(0, 3).forEach(host -> hosts.startFirst(host, 3));

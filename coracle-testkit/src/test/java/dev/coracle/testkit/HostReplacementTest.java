@@ -9,11 +9,11 @@ import dev.coracle.HostClient;
 import dev.coracle.Member;
 import dev.coracle.RaftStatus;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.application.RegisterMachine;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.HostCluster;
-import dev.coracle.testkit.internal.cluster.HostedGroup;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.application.RegisterStateMachine;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
+import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import dev.coracle.wal.WalOptions;
 import java.time.Duration;
 import java.util.List;
@@ -35,13 +35,13 @@ class HostReplacementTest {
     private static final Duration STEP = Duration.ofMillis(20);
 
     /** Longer than a start waits for a group without progress. */
-    private static final Duration BEYOND_PATIENCE = Timing.REQUEST_TIMEOUT.multipliedBy(7);
+    private static final Duration BEYOND_PATIENCE = SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(7);
 
-    private static final GroupType<String, String, RegisterMachine> TYPE =
-            GroupType.of("registers", name -> new RegisterMachine(), Codec.utf8(), Codec.utf8());
+    private static final GroupType<String, String, RegisterStateMachine> TYPE =
+            GroupType.of("registers", name -> new RegisterStateMachine(), Codec.utf8(), Codec.utf8());
 
-    private final Processes processes = new Processes(1);
-    private final HostCluster cluster = new HostCluster(
+    private final SimulationEnvironment processes = new SimulationEnvironment(1);
+    private final MultiGroupCluster cluster = new MultiGroupCluster(
             processes,
             (host, builder) -> builder.segmentBytes(16_384)
                     .heartbeatTicks(3)
@@ -56,7 +56,8 @@ class HostReplacementTest {
     }
 
     private void found(int hosts, int shards) {
-        HostCluster.groupNames("carts", shards).forEach(name -> cluster.newGroup(name, Codec.utf8(), Codec.utf8()));
+        MultiGroupCluster.groupNames("carts", shards)
+                .forEach(name -> cluster.newGroup(name, Codec.utf8(), Codec.utf8()));
         cluster.declare("carts", shards, host -> TYPE.replicas(replicas));
         IntStream.range(0, hosts).forEach(host -> processes.addHost());
         all().forEach(host -> cluster.startFirst(host, hosts));
@@ -103,7 +104,7 @@ class HostReplacementTest {
     }
 
     private void assertAllServe() {
-        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
+        for (HostedGroupTracker<?, ?> group : cluster.hostedGroups()) {
             until(() -> {
                 CompletableFuture<String> write =
                         client.client(group.name(), TYPE).propose("add items 1");
@@ -215,7 +216,7 @@ class HostReplacementTest {
     @ValueSource(booleans = {false, true})
     void aZoneMayFailAtTheMomentWhenTheTargetOfAMoveGetsItsVote(boolean sourceLeads) {
         found(6, 1);
-        HostedGroup<?, ?> group = cluster.group("carts/0");
+        HostedGroupTracker<?, ?> group = cluster.group("carts/0");
         int source = all().filter(host -> group.member(host) != null && (host == group.leader()) == sourceLeads)
                 .findFirst()
                 .orElseThrow();
@@ -256,7 +257,7 @@ class HostReplacementTest {
     void aGroupThatLosesItsEarlierVotersInTheMiddleOfAMoveMayBeRecovered() {
         found(5, 1);
         client.pauseMoves().join();
-        HostedGroup<?, ?> group = cluster.group("carts/0");
+        HostedGroupTracker<?, ?> group = cluster.group("carts/0");
         int leader = all().filter(host -> group.node(host) != null
                         && group.node(host).view().leader() == group.node(host).id())
                 .findFirst()

@@ -9,7 +9,7 @@ import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
 import dev.coracle.World;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.wal.FileSnapshotStore;
 import dev.coracle.wal.WalLogStore;
 import dev.coracle.wal.WalOptions;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Interrupts a restore or a recovery at each of its disk operations, and checks that it can be repeated. */
 @Tag("slow")
 class InterruptedRestoreTest {
-    private static final Path DATA = MemberFiles.DIRECTORY;
+    private static final Path DATA = MemberFilePaths.DIRECTORY;
     private static final long NOW_MILLIS = 1_800_000_000_000L;
     private static final World REAL = World.real();
 
@@ -71,7 +71,7 @@ class InterruptedRestoreTest {
             survivor = cluster.internals().processes().host(0).disk().copy();
         }
         // Move the log to a path for which the test can configure a store with small files.
-        survivor.process().rename(MemberFiles.LOG, DATA.resolve("log"));
+        survivor.process().rename(MemberFilePaths.LOG, DATA.resolve("log"));
         survivor.process().syncDirectory(DATA);
         try (StoppedMember member = open(survivor, 0)) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();

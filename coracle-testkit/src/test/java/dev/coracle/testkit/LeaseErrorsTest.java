@@ -11,9 +11,9 @@ import dev.coracle.store.Store;
 import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.store.internal.model.Request;
-import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -40,7 +40,7 @@ class LeaseErrorsTest {
     private static final Set<String> FAILING =
             Set.of("nanoTime", "schedule", "execute", "propose", "openSession", "poll");
 
-    private final Processes processes = new Processes(1);
+    private final SimulationEnvironment processes = new SimulationEnvironment(1);
     private final StoreCluster stores = new StoreCluster(processes, TTL, builder -> builder);
     private final Store member;
     private final World world;
@@ -161,7 +161,7 @@ class LeaseErrorsTest {
     @Test
     void aCommandThatDoesNoHarmTwiceIsSentAgainBeforeItsDeadline() {
         CompletableFuture<Lease> lease = member.keys().grant(Duration.ofHours(1));
-        processes.runUntilDone(lease, Timing.RECOVERY_LIMIT);
+        processes.runUntilDone(lease, SimulationTimeouts.RECOVERY_LIMIT);
         renewalsHang = true;
         CompletableFuture<?> renewed =
                 open(TTL).requests().repeat(new Request.Renew(lease.join().id()), Duration.ofSeconds(2));
@@ -185,7 +185,7 @@ class LeaseErrorsTest {
                         failing(World.Threads.class, world.threads()),
                         world.networks()),
                 ttl,
-                Timing.REQUEST_TIMEOUT);
+                SimulationTimeouts.REQUEST_TIMEOUT);
     }
 
     private <T> T failing(Class<T> type, T target) {

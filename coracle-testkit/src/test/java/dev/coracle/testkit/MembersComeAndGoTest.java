@@ -16,7 +16,7 @@ import dev.coracle.codec.raftify.ChangeConfigResultType;
 import dev.coracle.raft.ConfChangeSingle;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.ConfState;
-import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.transport.grpc.RaftServiceHandler;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -523,7 +523,7 @@ class MembersComeAndGoTest {
         until(() -> cluster.member(host) != null);
         long id = cluster.internals().id(host);
         int leader = cluster.leader();
-        Duration hang = Duration.ofNanos(3 * Timing.ELECTION_NANOS);
+        Duration hang = Duration.ofNanos(3 * SimulationTimeouts.ELECTION_NANOS);
         cluster.internals().processes().host((leader + 1) % 3).hangMachine(hang.toNanos());
         cluster.internals().processes().host((leader + 2) % 3).hangMachine(hang.toNanos());
         var promotion = member(leader).change(MemberChanges.none().promote(id));

@@ -1,13 +1,13 @@
 package dev.coracle.testkit;
 
 import dev.coracle.effects.Once;
-import dev.coracle.testkit.internal.check.CallTracker;
+import dev.coracle.testkit.internal.check.CallDeadlineChecker;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Names the public instance methods of types as {@link CallTracker} does. */
+/** Names the public instance methods of types as {@link CallDeadlineChecker} does. */
 final class PublicCalls {
     private PublicCalls() {}
 

@@ -6,7 +6,7 @@ import dev.coracle.Codec;
 import dev.coracle.GroupType;
 import dev.coracle.effects.ActiveValueStateMachine;
 import dev.coracle.effects.Topic;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -32,12 +32,12 @@ final class Reminders extends ActiveValueStateMachine<String, Long, Long> {
         });
     }
 
-    static <T> T await(Processes processes, CompletableFuture<T> call) {
+    static <T> T await(SimulationEnvironment processes, CompletableFuture<T> call) {
         until(processes, call::isDone);
         return call.join();
     }
 
-    static void until(Processes processes, BooleanSupplier condition) {
+    static void until(SimulationEnvironment processes, BooleanSupplier condition) {
         assertThat(processes.runUntil(condition, PATIENCE)).isTrue();
     }
 }

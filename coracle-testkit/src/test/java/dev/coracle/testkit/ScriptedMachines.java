@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.HostClient;
 import dev.coracle.World;
-import dev.coracle.testkit.internal.world.Processes;
 import dev.coracle.testkit.internal.world.SimProcess;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -18,7 +18,7 @@ final class ScriptedMachines implements AutoCloseable {
         T apply(A argument) throws Throwable;
     }
 
-    private final Processes processes = new Processes(1);
+    private final SimulationEnvironment processes = new SimulationEnvironment(1);
     private final SimProcess operator;
 
     ScriptedMachines(int count) {

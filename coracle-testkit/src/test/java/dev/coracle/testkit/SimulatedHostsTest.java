@@ -13,7 +13,7 @@ import dev.coracle.ValueStateMachine;
 import dev.coracle.ValueStateMachine.Next;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.store.Store;
-import dev.coracle.testkit.internal.application.RegisterMachine;
+import dev.coracle.testkit.internal.application.RegisterStateMachine;
 import dev.coracle.wal.WalOptions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SimulatedHostsTest {
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
-    private static GroupType<String, String, RegisterMachine> type(Supplier<RegisterMachine> machines) {
+    private static GroupType<String, String, RegisterStateMachine> type(Supplier<RegisterStateMachine> machines) {
         return GroupType.of("registers", name -> machines.get(), Codec.utf8(), Codec.utf8());
     }
 
@@ -44,7 +44,7 @@ class SimulatedHostsTest {
 
     @Test
     void shardsKeepTheirWritesWhenAHostJoinsAndALeaderLosesPower() {
-        var type = type(RegisterMachine::new);
+        var type = type(RegisterStateMachine::new);
         try (SimulatedHosts hosts = new SimulatedHosts(1, 3, builder -> {})) {
             hosts.shards("carts", type, 4, Codec.utf8(), Codec.utf8());
             start(hosts, 0, 1, 2);
@@ -165,7 +165,7 @@ class SimulatedHostsTest {
     void aMachineThatDiffersBetweenHostsIsReportedWithItsGroup() {
         AtomicInteger made = new AtomicInteger();
         var type = type(() -> {
-            RegisterMachine machine = new RegisterMachine();
+            RegisterStateMachine machine = new RegisterStateMachine();
             machine.apply("add items " + made.incrementAndGet());
             return machine;
         });

@@ -14,8 +14,8 @@ import dev.coracle.store.internal.client.StoreConnection;
 import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.facade.DefaultStore;
 import dev.coracle.testkit.internal.cluster.StoreCluster;
-import dev.coracle.testkit.internal.world.Host;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulatedMachine;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -36,7 +36,7 @@ class StalledMemberTest {
     @ParameterizedTest(name = "{0}")
     @EnumSource(names = {"HANGING_DISK", "FULL_DISK"})
     void aMembersProcessAsksTheLeader(Fault fault) {
-        Processes processes = new Processes(1);
+        SimulationEnvironment processes = new SimulationEnvironment(1);
         StoreCluster stores = new StoreCluster(processes, TTL, builder -> builder.segmentBytes(32_768));
         try (SimulatedCluster<?, ?> cluster = startThree(stores)) {
             int leader = cluster.leader();
@@ -53,7 +53,7 @@ class StalledMemberTest {
             hosts.run(Duration.ofSeconds(5));
             int leader = hosts.leader(Store.GROUP);
             int follower = (leader + 1) % 3;
-            Processes processes = hosts.processes();
+            SimulationEnvironment processes = hosts.processes();
             check(processes, hosts.openStore(leader), hosts.openStore(follower), processes.host(follower), fault);
         }
     }
@@ -66,12 +66,13 @@ class StalledMemberTest {
         return cluster;
     }
 
-    private static <T> T await(Processes processes, CompletableFuture<T> future) {
+    private static <T> T await(SimulationEnvironment processes, CompletableFuture<T> future) {
         assertThat(processes.runUntilDone(future, TTL.dividedBy(2))).isTrue();
         return future.join();
     }
 
-    private static void check(Processes processes, Store healthy, Store stalled, Host host, Fault fault) {
+    private static void check(
+            SimulationEnvironment processes, Store healthy, Store stalled, SimulatedMachine host, Fault fault) {
         Hold first = await(processes, healthy.lock("job").acquireAsync());
         Hold freed = await(processes, stalled.lock("freed").acquireAsync());
         Hold kept = await(processes, stalled.lock("kept").acquireAsync());
@@ -103,7 +104,7 @@ class StalledMemberTest {
 
     @Test
     void aProcessThatLearnsNothingForATtlLosesItsHoldsAndItsPlaces() {
-        Processes processes = new Processes(1);
+        SimulationEnvironment processes = new SimulationEnvironment(1);
         StoreCluster stores = new StoreCluster(processes, TTL, builder -> builder);
         try (SimulatedCluster<?, ?> cluster = startThree(stores)) {
             StoreConnection real = ((DefaultStore) stores.member(0)).cluster();

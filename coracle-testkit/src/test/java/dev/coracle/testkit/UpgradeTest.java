@@ -14,7 +14,7 @@ import dev.coracle.StartException;
 import dev.coracle.StateMachine;
 import dev.coracle.StoppedMember;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -254,7 +254,7 @@ class UpgradeTest {
         cluster.crash(0);
         ByteArrayOutputStream backup = new ByteArrayOutputStream();
         cluster.internals().maintain(0, world -> {
-            try (StoppedMember stopped = StoppedMember.open(MemberFiles.DIRECTORY, null, world)) {
+            try (StoppedMember stopped = StoppedMember.open(MemberFilePaths.DIRECTORY, null, world)) {
                 stopped.backup(backup);
                 stopped.beginNewCluster();
             }
@@ -263,7 +263,10 @@ class UpgradeTest {
                 .maintain(
                         cluster.addHost(),
                         world -> StoppedMember.restore(
-                                new ByteArrayInputStream(backup.toByteArray()), MemberFiles.DIRECTORY, null, world));
+                                new ByteArrayInputStream(backup.toByteArray()),
+                                MemberFilePaths.DIRECTORY,
+                                null,
+                                world));
         assertStartRefused(0);
         assertStartRefused(1);
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.coracle.Codec;
 import dev.coracle.Raft;
 import dev.coracle.effects.Once;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -25,7 +25,7 @@ class WrongClockTest {
 
     private final SimulatedCluster<String, Long> cluster =
             new SimulatedCluster<>(1, Reminders::new, Codec.utf8(), Codec.int64(), builder -> builder);
-    private final Processes processes = cluster.internals().processes();
+    private final SimulationEnvironment processes = cluster.internals().processes();
     private long firstMillis;
     private int leader;
     private int second;
@@ -135,7 +135,7 @@ class WrongClockTest {
     void anIdleHostGivesUpItsGroupsWarnsAndClaimsThemOnlyWhenItsClockIsRight() {
         try (SimulatedHosts hosts =
                 new SimulatedHosts(1, 3, builder -> {}).shards("s", Reminders.TYPE, 3, Codec.utf8(), Codec.int64())) {
-            Processes world = hosts.processes();
+            SimulationEnvironment world = hosts.processes();
             BooleanSupplier leads = () -> IntStream.range(0, 3).anyMatch(shard -> hosts.leader("s/" + shard) == 2);
             IntStream.range(0, 3).forEach(hosts::start);
             hosts.run(Duration.ofSeconds(2));

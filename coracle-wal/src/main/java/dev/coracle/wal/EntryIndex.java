@@ -43,13 +43,13 @@ final class EntryIndex {
      * @param places the indexed positions, of which the first {@code count} are valid and are never modified
      * @param end the offset up to which records have been written to the file of the last segment
      */
-    private record View(Places places, int count, @Nullable Segment last, long end) {
+    private record View(Places places, int count, @Nullable WalSegment last, long end) {
         /**
          * Returns the offset up to which readers may read a segment. The result is {@code Long.MAX_VALUE} for a
          * completed segment, and the end of the written records for the current segment. It is 0 for a new segment to
          * which nothing has been flushed yet.
          */
-        long readableEnd(Segment segment) {
+        long readableEnd(WalSegment segment) {
             if (last == null || segment.name().sequence() < last.name().sequence()) {
                 return Long.MAX_VALUE;
             }
@@ -63,7 +63,7 @@ final class EntryIndex {
      */
     private static final class Places {
         private final long[] indexes;
-        private final Segment[] segments;
+        private final WalSegment[] segments;
         private final long[] offsets;
         private final int[] checksums;
 
@@ -75,7 +75,7 @@ final class EntryIndex {
 
         Places(int capacity) {
             indexes = new long[capacity];
-            segments = new Segment[capacity];
+            segments = new WalSegment[capacity];
             offsets = new long[capacity];
             checksums = new int[capacity];
             positions = new long[capacity];
@@ -99,7 +99,7 @@ final class EntryIndex {
     // The next five fields hold the file positions of two entries: the newest entry in the log, and the newest entry
     // that this sparse index contains. Both entries are always in the same segment. Only the writing thread uses these
     // fields.
-    private @Nullable Segment segment;
+    private @Nullable WalSegment segment;
     private long segmentPosition;
     private long lastOffset;
     private long placeIndex;
@@ -112,7 +112,7 @@ final class EntryIndex {
      * @param checksum the running checksum of all data before the entry
      */
     @SuppressWarnings("ReferenceEquality") // Comparing segments with == only selects a fast path.
-    void add(long index, Segment where, long offset, int checksum) {
+    void add(long index, WalSegment where, long offset, int checksum) {
         if (where == segment && index > placeIndex && offset - placeOffset < SPACING_BYTES) {
             lastOffset = offset;
         } else {
@@ -120,7 +120,7 @@ final class EntryIndex {
         }
     }
 
-    private void addPlace(long index, Segment where, long offset, int checksum) {
+    private void addPlace(long index, WalSegment where, long offset, int checksum) {
         if (segment == null || !same(segment, where)) {
             segmentPosition += lastOffset;
         }
@@ -148,13 +148,13 @@ final class EntryIndex {
     }
 
     /** Makes the records up to offset {@code end} of the last segment visible to readers. */
-    void flushed(Segment last, long end) {
+    void flushed(WalSegment last, long end) {
         View now = view;
         view = new View(now.places, now.count, last, end);
     }
 
     /** Removes the positions in all segments before the given one, which are about to be deleted. */
-    void removeBefore(Segment first) {
+    void removeBefore(WalSegment first) {
         View now = view;
         int from = 0;
         while (from < now.count
@@ -194,7 +194,7 @@ final class EntryIndex {
         return Math.min(high, Math.max(low, now.places.indexes[from]));
     }
 
-    private static boolean same(Segment one, Segment other) {
+    private static boolean same(WalSegment one, WalSegment other) {
         return one.name().sequence() == other.name().sequence();
     }
 
@@ -214,7 +214,7 @@ final class EntryIndex {
         Collector collector = new Collector(low, high, maxSize);
         SegmentReader reader = null;
         while (place >= 0 && place < now.count && !collector.isFull()) {
-            Segment here = now.places.segments[place];
+            WalSegment here = now.places.segments[place];
             boolean isLast = place + 1 == now.count;
             boolean goesOnHere = !isLast && same(now.places.segments[place + 1], here);
             if (reader == null) {
@@ -234,7 +234,7 @@ final class EntryIndex {
         return collector.found;
     }
 
-    private static void readUpTo(Segment here, SegmentReader reader, long end, Collector collector)
+    private static void readUpTo(WalSegment here, SegmentReader reader, long end, Collector collector)
             throws IOException, StorageException {
         while (reader.end() < end) {
             SegmentReader.Outcome outcome = reader.next();
@@ -242,13 +242,15 @@ final class EntryIndex {
                 return;
             }
             if (outcome != SegmentReader.Outcome.RECORD) {
-                throw Damage.corrupt(here.path(), reader.end(), "a record that was written", reader.damage());
+                throw StorageExceptionFactory.corrupt(
+                        here.path(), reader.end(), "a record that was written", reader.damage());
             }
             if (reader.type() == RecordType.ENTRY.number() && reader.hasData()) {
                 try {
                     collector.add(reader);
                 } catch (CodecException e) {
-                    throw Damage.corrupt(here.path(), reader.offset(), "an entry", String.valueOf(e.getMessage()));
+                    throw StorageExceptionFactory.corrupt(
+                            here.path(), reader.offset(), "an entry", String.valueOf(e.getMessage()));
                 }
             }
         }

@@ -80,7 +80,7 @@ public final class FileSnapshotStore implements SnapshotStore {
             disk.createDurably(directory);
             return new FileSnapshotStore(disk, directory, group);
         } catch (IOException e) {
-            throw Damage.failed("create", directory, e);
+            throw StorageExceptionFactory.failed("create", directory, e);
         }
     }
 
@@ -136,7 +136,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         } catch (SnapshotFileReader.DamagedException e) {
             throw new DamagedSnapshotException(path, e);
         } catch (IOException e) {
-            throw Damage.failed("read", path, e);
+            throw StorageExceptionFactory.failed("read", path, e);
         }
     }
 
@@ -154,7 +154,7 @@ public final class FileSnapshotStore implements SnapshotStore {
             ids.sort(NEWEST_FIRST);
             return ids;
         } catch (IOException e) {
-            throw Damage.failed("list", directory, e);
+            throw StorageExceptionFactory.failed("list", directory, e);
         }
     }
 
@@ -172,7 +172,7 @@ public final class FileSnapshotStore implements SnapshotStore {
             }
             disk.syncDirectory(directory);
         } catch (IOException e) {
-            throw Damage.failed("purge", directory, e);
+            throw StorageExceptionFactory.failed("purge", directory, e);
         }
     }
 
@@ -186,7 +186,7 @@ public final class FileSnapshotStore implements SnapshotStore {
                 disk.syncDirectory(directory);
             }
         } catch (IOException e) {
-            throw Damage.failed("delete", path, e);
+            throw StorageExceptionFactory.failed("delete", path, e);
         }
     }
 
@@ -224,7 +224,7 @@ public final class FileSnapshotStore implements SnapshotStore {
                 return null;
             }
         } catch (IOException e) {
-            throw Damage.failed("read", directory.resolve(fileName(id)), e);
+            throw StorageExceptionFactory.failed("read", directory.resolve(fileName(id)), e);
         }
         try (Source source = open(group, id)) {
             return source.metadata();
@@ -233,7 +233,7 @@ public final class FileSnapshotStore implements SnapshotStore {
             damaged.add(id);
             return null;
         } catch (IOException e) {
-            throw Damage.failed("read", directory.resolve(fileName(id)), e);
+            throw StorageExceptionFactory.failed("read", directory.resolve(fileName(id)), e);
         }
     }
 
@@ -254,7 +254,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         try {
             SegmentDirectory.deleteTemporaries(disk, directory);
         } catch (IOException e) {
-            throw Damage.failed("clean", directory, e);
+            throw StorageExceptionFactory.failed("clean", directory, e);
         }
     }
 
@@ -405,7 +405,7 @@ public final class FileSnapshotStore implements SnapshotStore {
             byte[] small = written == 0 ? canonical() : null;
             if (small == null) {
                 writeOut();
-                SnapshotFileHead head = new SnapshotFileHead(metadata, dataChecksum.value(), written);
+                SnapshotFileHeader head = new SnapshotFileHeader(metadata, dataChecksum.value(), written);
                 target.write(ByteBuffer.wrap(head.bytes()), 0);
             } else {
                 target.write(ByteBuffer.wrap(small), 0);
@@ -439,7 +439,7 @@ public final class FileSnapshotStore implements SnapshotStore {
          */
         private byte @Nullable [] canonical() {
             Bytes bytes = Bytes.of(Arrays.copyOf(buffer.array(), buffer.position()));
-            return SnapshotFileHead.canonical(EtcdCodec.INSTANCE.snapshots().encode(new Snapshot(metadata, bytes)));
+            return SnapshotFileHeader.canonical(EtcdCodec.INSTANCE.snapshots().encode(new Snapshot(metadata, bytes)));
         }
 
         private DiskFile openFile() throws IOException {
@@ -452,7 +452,7 @@ public final class FileSnapshotStore implements SnapshotStore {
         /** Writes the buffer to the file, after the space reserved for the header. */
         private void writeOut() throws IOException {
             int length = buffer.position();
-            openFile().write(buffer.flip(), SnapshotFileHead.size(metadata) + written);
+            openFile().write(buffer.flip(), SnapshotFileHeader.size(metadata) + written);
             written += length;
             buffer.clear();
             if (written / SYNC_BYTES > (written - length) / SYNC_BYTES) {

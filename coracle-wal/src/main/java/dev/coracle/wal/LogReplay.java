@@ -19,7 +19,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconstructs a Raft log from the records of a {@link ChainReader}. An entry record overwrites all earlier entries
+ * Reconstructs a Raft log from the records of a {@link MultiSegmentReader}. An entry record overwrites all earlier entries
  * from
  * its index on. A snapshot record whose index and term match an existing entry leaves the log unchanged. Any other
  * snapshot
@@ -79,7 +79,7 @@ final class LogReplay {
         }
     }
 
-    private final ChainReader records;
+    private final MultiSegmentReader records;
     private Log log;
 
     /**
@@ -107,7 +107,7 @@ final class LogReplay {
     private final Set<EntryId> abandoned = new HashSet<>();
 
     /** Creates a replay that starts at the segment with the given name. */
-    LogReplay(ChainReader records, SegmentName first) {
+    LogReplay(MultiSegmentReader records, SegmentName first) {
         this.records = records;
         this.log = new Log(new EntryId(0, Math.max(first.index() - 1, 0)), false);
     }
@@ -144,7 +144,7 @@ final class LogReplay {
 
     private void requireEnd(long index, String why) throws StorageException {
         if (index > log.lastIndex()) {
-            throw Damage.corrupt(
+            throw StorageExceptionFactory.corrupt(
                     records.segment().path(),
                     records.end(),
                     "entries up to " + index + ", " + why,
@@ -173,7 +173,7 @@ final class LogReplay {
                 continue;
             }
             if (!log.contains(id)) {
-                throw Damage.corrupt(
+                throw StorageExceptionFactory.corrupt(
                         records.segment().path(),
                         records.end(),
                         "the term of the snapshot at index " + id.index() + " to be " + log.term(id.index()),
@@ -241,7 +241,7 @@ final class LogReplay {
         interrupted = null;
     }
 
-    private void onEntry(EntryHead entry) throws StorageException, CodecException {
+    private void onEntry(EntryHeaderParser entry) throws StorageException, CodecException {
         long index = entry.index();
         if (interrupted != null && index <= log.baseIndex()) {
             takeUp(interrupted);
@@ -295,7 +295,7 @@ final class LogReplay {
             List<Entry> found = log.places.read(index, index + 1, 0);
             return found.isEmpty() ? null : found.get(0);
         } catch (IOException e) {
-            throw Damage.failed("read", records.segment().path(), e);
+            throw StorageExceptionFactory.failed("read", records.segment().path(), e);
         }
     }
 

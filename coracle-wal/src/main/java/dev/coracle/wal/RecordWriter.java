@@ -68,13 +68,13 @@ final class RecordWriter {
     private static final byte[] ZEROS = new byte[PAGE_BYTES];
 
     private final RunningChecksum checksum = new RunningChecksum();
-    private final EntryHeadWriter heads = new EntryHeadWriter();
+    private final EntryHeaderWriter heads = new EntryHeaderWriter();
 
     /**
      * The array in which records are assembled. It has extra space, because word-sized writes may extend past a
      * record's end.
      */
-    private final byte[] chunk = new byte[CHUNK_BYTES + EntryHeadWriter.TWO_WORDS];
+    private final byte[] chunk = new byte[CHUNK_BYTES + EntryHeaderWriter.TWO_WORDS];
 
     /** The number of bytes in use in {@link #chunk}. */
     private int length;
@@ -226,7 +226,7 @@ final class RecordWriter {
     }
 
     private static int putContextHead(byte[] target, int offset, byte[] context) {
-        target[offset] = EntryHead.CONTEXT_TAG;
+        target[offset] = EntryHeaderParser.CONTEXT_TAG;
         return Varints.put(target, offset + TAG_BYTES, context.length);
     }
 
@@ -260,7 +260,7 @@ final class RecordWriter {
         byte[] data = entry.data() == null ? NONE : entry.data();
         byte[] context = entry.context() == null ? NONE : entry.context();
         byte[] head = new byte[HEAD_BYTES];
-        int headBytes = EntryHeadWriter.putLong(head, 0, entry);
+        int headBytes = EntryHeaderWriter.putLong(head, 0, entry);
         byte[] between = new byte[HEAD_BYTES];
         int betweenBytes = entry.context() == null ? 0 : putContextHead(between, 0, context);
         checksum.update(head, 0, headBytes);

@@ -38,30 +38,30 @@ final class SegmentDirectory {
     }
 
     /** Opens the given segments for reading. */
-    static List<Segment> open(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
+    static List<WalSegment> open(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
         return open(disk, directory, names, Disk.Mode.READ);
     }
 
     /** Opens and locks the given segments for writing. */
-    static List<Segment> lock(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
+    static List<WalSegment> lock(Disk disk, Path directory, List<SegmentName> names) throws StorageException {
         return open(disk, directory, names, Disk.Mode.WRITE);
     }
 
-    private static List<Segment> open(Disk disk, Path directory, List<SegmentName> names, Disk.Mode mode)
+    private static List<WalSegment> open(Disk disk, Path directory, List<SegmentName> names, Disk.Mode mode)
             throws StorageException {
-        List<Segment> segments = new ArrayList<>();
+        List<WalSegment> segments = new ArrayList<>();
         boolean done = false;
         try {
             for (SegmentName name : names) {
                 Path path = directory.resolve(name.fileName());
                 try {
                     DiskFile file = disk.open(path, mode);
-                    segments.add(new Segment(name, path, file));
+                    segments.add(new WalSegment(name, path, file));
                     if (mode == Disk.Mode.WRITE && !file.tryLock()) {
-                        throw Damage.inUse(directory);
+                        throw StorageExceptionFactory.inUse(directory);
                     }
                 } catch (IOException e) {
-                    throw Damage.failed("open", path, e);
+                    throw StorageExceptionFactory.failed("open", path, e);
                 }
             }
             done = true;
@@ -74,8 +74,8 @@ final class SegmentDirectory {
     }
 
     /** Closes the given segments, ignoring errors. */
-    static void closeAll(Iterable<Segment> segments) {
-        for (Segment segment : segments) {
+    static void closeAll(Iterable<WalSegment> segments) {
+        for (WalSegment segment : segments) {
             close(segment.file());
         }
     }

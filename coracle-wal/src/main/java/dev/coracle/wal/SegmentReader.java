@@ -61,7 +61,7 @@ final class SegmentReader {
     private final long size;
     private final RunningChecksum running = new RunningChecksum();
 
-    private final EntryHead entryHead = new EntryHead();
+    private final EntryHeaderParser entryHead = new EntryHeaderParser();
 
     private byte[] window;
     private long windowStart;
@@ -168,7 +168,7 @@ final class SegmentReader {
      *
      * @throws CodecException if the record's data is not a valid entry
      */
-    EntryHead entryHead() throws CodecException {
+    EntryHeaderParser entryHead() throws CodecException {
         entryHead.read(window, dataAt, dataAt + Math.max(dataLength, 0));
         return entryHead;
     }

@@ -82,9 +82,9 @@ final class SnapshotFileReader {
         boolean found = false;
         while (position < size) {
             long tag = varint(size);
-            if (tag == SnapshotFileHead.CHECKSUM_TAG) {
+            if (tag == SnapshotFileHeader.CHECKSUM_TAG) {
                 stated = varint(size);
-            } else if (tag == SnapshotFileHead.SNAPSHOT_TAG && !found) {
+            } else if (tag == SnapshotFileHeader.SNAPSHOT_TAG && !found) {
                 found = true;
                 long end = length(size);
                 checksum.start(0);
@@ -108,7 +108,7 @@ final class SnapshotFileReader {
     private void readSnapshot(long end) throws IOException {
         while (position < end) {
             long tag = varint(end);
-            if (tag == SnapshotFileHead.DATA_TAG) {
+            if (tag == SnapshotFileHeader.DATA_TAG) {
                 long dataEnd = length(end);
                 dataOffset = position;
                 dataSize = dataEnd - position;
@@ -116,7 +116,7 @@ final class SnapshotFileReader {
                 inData = true;
                 skipTo(dataEnd);
                 inData = false;
-            } else if (tag == SnapshotFileHead.METADATA_TAG) {
+            } else if (tag == SnapshotFileHeader.METADATA_TAG) {
                 readMetadata(length(end));
             } else {
                 skipField(tag, end);

@@ -8,7 +8,7 @@ import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
-import dev.coracle.wal.record.WalSurvivors;
+import dev.coracle.wal.record.OverwrittenEntryFilter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -46,12 +46,12 @@ public final class WalContents implements Closeable {
     private final WalLocation location;
 
     /** The position up to which the log was last synced, or null if none is recorded. */
-    private final @Nullable SyncedMark mark;
+    private final @Nullable LastSyncedPosition mark;
 
     /** The segment files. They stay open, so that they can be read again even if a running node deletes them. */
-    private final List<Segment> segments;
+    private final List<WalSegment> segments;
 
-    private final WalSurvivors survivors = new WalSurvivors();
+    private final OverwrittenEntryFilter survivors = new OverwrittenEntryFilter();
     private final Set<EntryId> snapshots = new LinkedHashSet<>();
     private final List<String> notes = new ArrayList<>();
 
@@ -84,7 +84,7 @@ public final class WalContents implements Closeable {
     private WalContents(Disk disk, WalLocation location) throws StorageException {
         this.disk = disk;
         this.location = location;
-        this.mark = SyncedFile.peek(disk, location.log());
+        this.mark = SyncPositionFile.peek(disk, location.log());
         this.segments = open(disk, location.log());
     }
 
@@ -114,7 +114,7 @@ public final class WalContents implements Closeable {
 
     /** Checks whether a running node has deleted or reused one of the segment files since they were opened. */
     private boolean hasChanged() {
-        return segments.stream().anyMatch(Segment::isGone);
+        return segments.stream().anyMatch(WalSegment::isGone);
     }
 
     /** Returns the last hard state (term, vote and commit index) in the log. */
@@ -167,7 +167,7 @@ public final class WalContents implements Closeable {
      * @throws IOException if the sink throws it
      */
     public void entries(long from, long to, EntrySink sink) throws StorageException, IOException {
-        ChainReader reader = reader();
+        MultiSegmentReader reader = reader();
         survivors.rewind();
         for (long record = 1; record <= records; record++) {
             if (!hasNext(reader)) {
@@ -197,7 +197,7 @@ public final class WalContents implements Closeable {
      * Advances to the next record when the log is read a second time. Returns false if a running node has removed that
      * record since the first read.
      */
-    private boolean hasNext(ChainReader reader) throws StorageException {
+    private boolean hasNext(MultiSegmentReader reader) throws StorageException {
         try {
             return reader.next();
         } catch (StorageException e) {
@@ -213,12 +213,12 @@ public final class WalContents implements Closeable {
         SegmentDirectory.closeAll(segments);
     }
 
-    private ChainReader reader() {
-        return new ChainReader(segments, WalOptions.DEFAULTS.maxBatchBytes(), mark);
+    private MultiSegmentReader reader() {
+        return new MultiSegmentReader(segments, WalOptions.DEFAULTS.maxBatchBytes(), mark);
     }
 
     /** Opens all segments for reading, and retries if a running node deletes one meanwhile. */
-    static List<Segment> open(Disk disk, Path log) throws StorageException {
+    static List<WalSegment> open(Disk disk, Path log) throws StorageException {
         for (int attempt = 1; ; attempt++) {
             try {
                 List<SegmentName> names = SegmentDirectory.names(disk, log);
@@ -233,13 +233,13 @@ public final class WalContents implements Closeable {
                     throw e;
                 }
             } catch (IOException e) {
-                throw Damage.failed("list", log, e);
+                throw StorageExceptionFactory.failed("list", log, e);
             }
         }
     }
 
     private void scan() throws StorageException {
-        ChainReader reader = reader();
+        MultiSegmentReader reader = reader();
         try {
             while (reader.next()) {
                 onRecord(reader, records + 1);
@@ -262,7 +262,7 @@ public final class WalContents implements Closeable {
         }
     }
 
-    private void onRecord(ChainReader reader, long record) throws StorageException {
+    private void onRecord(MultiSegmentReader reader, long record) throws StorageException {
         try {
             switch (reader.type()) {
                 case METADATA, CHECKSUM -> {}
@@ -280,7 +280,7 @@ public final class WalContents implements Closeable {
         }
     }
 
-    private void onEntry(EntryHead entry, long record) {
+    private void onEntry(EntryHeaderParser entry, long record) {
         long index = entry.index();
         if (interrupted != null && index <= interrupted.index) {
             takeUp(interrupted);
@@ -362,7 +362,7 @@ public final class WalContents implements Closeable {
         }
     }
 
-    private static StorageException unreadable(ChainReader reader, CodecException e) {
+    private static StorageException unreadable(MultiSegmentReader reader, CodecException e) {
         return reader.corrupt("a record of type " + reader.type(), String.valueOf(e.getMessage()));
     }
 }

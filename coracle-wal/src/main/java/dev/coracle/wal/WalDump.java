@@ -1,7 +1,7 @@
 package dev.coracle.wal;
 
 import dev.coracle.node.Disk;
-import dev.coracle.wal.dump.EtcdDump;
+import dev.coracle.wal.dump.EtcdWalPrinter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ public final class WalDump {
     public static WalVerdict print(
             Disk disk, Path log, @Nullable Path snapshots, OutputStream out, Consumer<String> notes)
             throws IOException {
-        return switch (EtcdDump.print(disk, log, snapshots, out, notes)) {
+        return switch (EtcdWalPrinter.print(disk, log, snapshots, out, notes)) {
             case SOUND -> WalVerdict.SOUND;
             case DAMAGED -> WalVerdict.DAMAGED;
             case NO_LOG -> WalVerdict.NO_LOG;

@@ -1,7 +1,7 @@
 package dev.coracle.wal;
 
 import dev.coracle.node.Disk;
-import dev.coracle.wal.dump.EtcdDump;
+import dev.coracle.wal.dump.EtcdWalPrinter;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
@@ -103,7 +103,7 @@ public record WalLocation(Path directory, Path log, Path snapshots, boolean hasS
 
     private static boolean holdsSegments(Disk disk, Path directory) throws IOException {
         try {
-            return disk.list(directory).stream().anyMatch(EtcdDump::isSegment);
+            return disk.list(directory).stream().anyMatch(EtcdWalPrinter::isSegment);
         } catch (NoSuchFileException | NotDirectoryException e) {
             return false;
         }

@@ -72,13 +72,13 @@ public final class WalLogStore implements LogStore {
     private final WalOptions options;
     private final @Nullable Bytes metadata;
     private final @Nullable TornTail tornTail;
-    private final Housekeeping housekeeping;
+    private final WalMaintenanceWorker housekeeping;
     private final RecordWriter writer;
     private final EntryIndex places;
     private final List<EntryId> retainedTerms;
 
     /** The segments that may still be needed, oldest first. */
-    private final ArrayDeque<Segment> segments;
+    private final ArrayDeque<WalSegment> segments;
 
     private final AtomicLong syncs = new AtomicLong();
     private @Nullable Recovered recovered;
@@ -122,12 +122,12 @@ public final class WalLogStore implements LogStore {
             Disk disk,
             Path directory,
             WalOptions options,
-            List<Segment> segments,
-            ChainReader records,
+            List<WalSegment> segments,
+            MultiSegmentReader records,
             LogReplay replay,
             Recovered recovered)
             throws IOException {
-        Segment last = segments.get(segments.size() - 1);
+        WalSegment last = segments.get(segments.size() - 1);
         this.disk = disk;
         this.directory = directory;
         this.options = options;
@@ -150,7 +150,7 @@ public final class WalLogStore implements LogStore {
         this.lastTerm = replay.lastTerm();
         this.snapshotIndex = recovered.snapshot().index();
         this.durableSnapshotIndex = snapshotIndex;
-        this.housekeeping = new Housekeeping(disk, directory, options, mark(false));
+        this.housekeeping = new WalMaintenanceWorker(disk, directory, options, mark(false));
     }
 
     /**
@@ -165,7 +165,7 @@ public final class WalLogStore implements LogStore {
      */
     public static WalLogStore open(Disk disk, Path directory, FileSnapshotStore snapshots, WalOptions options)
             throws StorageException {
-        return WalOpening.open(disk, directory, snapshots, options);
+        return WalOpener.open(disk, directory, snapshots, options);
     }
 
     /**
@@ -221,7 +221,7 @@ public final class WalLogStore implements LogStore {
                 // The entry's segment was released and closed during the read.
                 return List.of();
             }
-            throw Damage.failed("read", directory, e);
+            throw StorageExceptionFactory.failed("read", directory, e);
         }
     }
 
@@ -331,7 +331,7 @@ public final class WalLogStore implements LogStore {
         try {
             boolean room = hasRoom(bytes);
             if (!room && housekeeping.isReady() && bytes + LARGEST_HEAD_BYTES <= options.segmentBytes()) {
-                Segment full = segments.getLast();
+                WalSegment full = segments.getLast();
                 syncAll();
                 if (segments.getLast().equals(full)) {
                     cut();
@@ -441,14 +441,14 @@ public final class WalLogStore implements LogStore {
         // of the snapshot at "index".
         int keepFrom = -1;
         int position = 0;
-        for (Segment segment : segments) {
+        for (WalSegment segment : segments) {
             if (segment.name().index() >= index) {
                 break;
             }
             keepFrom = position++;
         }
         int count = Math.min(keepFrom, segments.size() - 2);
-        List<Segment> superfluous = new ArrayList<>();
+        List<WalSegment> superfluous = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             superfluous.add(segments.removeFirst());
         }
@@ -490,7 +490,7 @@ public final class WalLogStore implements LogStore {
             return;
         }
         closed = true;
-        SyncedMark last = null;
+        LastSyncedPosition last = null;
         try {
             if (failure == null) {
                 writer.flush();
@@ -568,11 +568,11 @@ public final class WalLogStore implements LogStore {
     }
 
     /**
-     * Returns the log's current position as a {@link SyncedMark}. All records up to that position must already be
+     * Returns the log's current position as a {@link LastSyncedPosition}. All records up to that position must already be
      * durable.
      */
-    private SyncedMark mark(boolean atTheEnd) {
-        return new SyncedMark(
+    private LastSyncedPosition mark(boolean atTheEnd) {
+        return new LastSyncedPosition(
                 segments.getLast().name(), writer.offset(), lastIndex, lastTerm, writer.checksum(), atTheEnd);
     }
 
@@ -609,7 +609,7 @@ public final class WalLogStore implements LogStore {
      * Throws if the segment's file has been deleted. This check is needed because writes and syncs to a deleted file
      * still succeed. It runs at most once per {@link #PLACE_NANOS}.
      */
-    private void requirePlace(Segment segment) throws IOException {
+    private void requirePlace(WalSegment segment) throws IOException {
         long now = options.clock().nanoTime();
         // Also check the file if the time is unchanged. The default clock never advances, so the interval would never
         // elapse.
@@ -635,7 +635,7 @@ public final class WalLogStore implements LogStore {
     /** Switches to the next segment. The current segment must be fully synced. */
     private void cut() throws IOException {
         long begin = options.clock().nanoTime();
-        Housekeeping.Spare spare = housekeeping.take();
+        WalMaintenanceWorker.Spare spare = housekeeping.take();
         if (spare == null) {
             // The segment may be switched in the middle of a large write. The new segment therefore needs room for its
             // header, plus the space that was reserved for the rest of that write.
@@ -673,13 +673,13 @@ public final class WalLogStore implements LogStore {
      * allocated and the rest is sparse, because filling the whole file would take too long. Returns null if the disk is
      * full.
      */
-    private Housekeeping.@Nullable Spare createUnprepared(long needed) throws IOException {
+    private WalMaintenanceWorker.@Nullable Spare createUnprepared(long needed) throws IOException {
         if (disk.usableSpace(directory) < options.segmentBytes()) {
             return null;
         }
-        Housekeeping.Spare spare = null;
+        WalMaintenanceWorker.Spare spare = null;
         try {
-            spare = Housekeeping.create(disk, directory.resolve(SegmentDirectory.UNPREPARED));
+            spare = WalMaintenanceWorker.create(disk, directory.resolve(SegmentDirectory.UNPREPARED));
             SegmentDirectory.fillWithZeros(spare.file(), 0, needed);
             spare.file().truncate(Math.max(needed, options.segmentBytes()));
             return spare;
@@ -700,8 +700,8 @@ public final class WalLogStore implements LogStore {
      * Makes a preallocated file the current segment. Returns false, and keeps the current segment, if the disk is too
      * full to rename the file.
      */
-    private boolean moveTo(Housekeeping.Spare spare) throws IOException {
-        Segment full = segments.getLast();
+    private boolean moveTo(WalMaintenanceWorker.Spare spare) throws IOException {
+        WalSegment full = segments.getLast();
         long end = syncedOffset;
         int checksum = writer.checksum();
         if (full.file().size() > syncedOffset) {
@@ -736,15 +736,16 @@ public final class WalLogStore implements LogStore {
             return false;
         }
         disk.syncDirectory(directory);
-        segments.addLast(new Segment(name, path, spare.file()));
+        segments.addLast(new WalSegment(name, path, spare.file()));
         housekeeping.noteSync(mark(false));
         return true;
     }
 
     private StorageException poison(String what, IOException cause) {
-        StorageException first = Damage.failed(what, segments.getLast().path(), cause);
+        StorageException first =
+                StorageExceptionFactory.failed(what, segments.getLast().path(), cause);
         if (segments.getLast().isGone()) {
-            first = Damage.gone(segments.getLast().path(), cause);
+            first = StorageExceptionFactory.gone(segments.getLast().path(), cause);
         } else if (isFull()) {
             first = new StorageException(
                     directory + " is on a full disk, and " + segments.getLast().path() + " cannot grow: "

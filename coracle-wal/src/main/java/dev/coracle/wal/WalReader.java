@@ -32,23 +32,23 @@ public final class WalReader {
     public static Optional<TornTail> read(Disk disk, Path directory, int maxBatchBytes, Consumer<WalRecord> sink)
             throws StorageException {
         List<SegmentName> names;
-        @Nullable SyncedMark mark;
+        @Nullable LastSyncedPosition mark;
         try {
             // Read the position up to which the log is synced before listing the segments. Another process may be
             // appending to the log. With the opposite order, the position could lie in a new segment that is not in the
             // list.
-            mark = SyncedFile.read(disk, directory);
+            mark = SyncPositionFile.read(disk, directory);
             names = SegmentDirectory.names(disk, directory);
         } catch (IOException e) {
-            throw Damage.failed("list", directory, e);
+            throw StorageExceptionFactory.failed("list", directory, e);
         }
         if (names.isEmpty()) {
             throw new StorageException(
                     directory + " holds no log: expected at least one file named like " + SegmentName.FIRST.fileName());
         }
-        List<Segment> segments = SegmentDirectory.open(disk, directory, names);
+        List<WalSegment> segments = SegmentDirectory.open(disk, directory, names);
         try {
-            ChainReader records = new ChainReader(segments, maxBatchBytes, mark);
+            MultiSegmentReader records = new MultiSegmentReader(segments, maxBatchBytes, mark);
             while (records.next()) {
                 sink.accept(records.record());
             }

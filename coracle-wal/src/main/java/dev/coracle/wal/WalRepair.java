@@ -38,7 +38,7 @@ public final class WalRepair {
      */
     public static Path wipe(Disk disk, WalLocation location) throws StorageException {
         List<DiskFile> locks = new ArrayList<>();
-        List<Segment> segments = List.of();
+        List<WalSegment> segments = List.of();
         try {
             requireWhole(disk, location);
             Path lock = location.directory().resolve(LOCK);
@@ -46,7 +46,7 @@ public final class WalRepair {
                 DiskFile file = disk.open(lock, Disk.Mode.WRITE);
                 locks.add(file);
                 if (!file.tryLock()) {
-                    throw Damage.inUse(location.directory());
+                    throw StorageExceptionFactory.inUse(location.directory());
                 }
             }
             if (disk.exists(location.log())) {
@@ -59,7 +59,7 @@ public final class WalRepair {
             }
             return moveAside(disk, location);
         } catch (IOException e) {
-            throw Damage.failed("move aside", location.directory(), e);
+            throw StorageExceptionFactory.failed("move aside", location.directory(), e);
         } finally {
             SegmentDirectory.closeAll(segments);
             locks.forEach(SegmentDirectory::close);

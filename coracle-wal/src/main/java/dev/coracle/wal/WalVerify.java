@@ -57,23 +57,23 @@ public final class WalVerify {
                             List.of("not a log: no file named like " + SegmentName.FIRST.fileName() + " in " + directory
                                     + ", nor in wal or member/wal there"));
         } catch (IOException e) {
-            return unreadable(List.of(), Damage.failed("look for a log in", directory, e));
+            return unreadable(List.of(), StorageExceptionFactory.failed("look for a log in", directory, e));
         }
     }
 
     private Report run() {
         lines.add(location.describe());
         for (int attempt = 1; ; attempt++) {
-            List<Segment> segments = List.of();
+            List<WalSegment> segments = List.of();
             try {
-                SyncedMark mark = SyncedFile.peek(disk, location.log());
+                LastSyncedPosition mark = SyncPositionFile.peek(disk, location.log());
                 segments = WalContents.open(disk, location.log());
                 return verify(segments, mark);
             } catch (StorageException e) {
                 if (e.getCause() instanceof IOException) {
                     return unreadable(lines, e);
                 }
-                if (attempt == WalContents.ATTEMPTS || segments.stream().noneMatch(Segment::isGone)) {
+                if (attempt == WalContents.ATTEMPTS || segments.stream().noneMatch(WalSegment::isGone)) {
                     lines.add("damaged: " + e.getMessage());
                     return new Report(WalVerdict.DAMAGED, false, lines);
                 }
@@ -92,8 +92,8 @@ public final class WalVerify {
         return new Report(WalVerdict.DAMAGED, true, all);
     }
 
-    private Report verify(List<Segment> segments, @Nullable SyncedMark mark) throws StorageException {
-        ChainReader records = new ChainReader(segments, WalOptions.DEFAULTS.maxBatchBytes(), mark);
+    private Report verify(List<WalSegment> segments, @Nullable LastSyncedPosition mark) throws StorageException {
+        MultiSegmentReader records = new MultiSegmentReader(segments, WalOptions.DEFAULTS.maxBatchBytes(), mark);
         LogReplay replay = new LogReplay(records, segments.get(0).name());
         replay.run();
         boolean damagedSnapshots = verifySnapshots();
@@ -133,7 +133,7 @@ public final class WalVerify {
                     throw e;
                 }
             } catch (IOException e) {
-                throw Damage.failed("close", location.snapshots(), e);
+                throw StorageExceptionFactory.failed("close", location.snapshots(), e);
             }
         }
         return damaged;

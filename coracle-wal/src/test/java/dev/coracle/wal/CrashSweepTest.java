@@ -229,7 +229,7 @@ final class CrashSweepTest {
                 for (int i = 0; i < 4; i++) {
                     world.append(HardState.EMPTY, List.of(entry(1, 3 + i, 200)));
                     world.sync();
-                    world.store().housekeeping().doWork(i * Housekeeping.MARK_NANOS);
+                    world.store().housekeeping().doWork(i * WalMaintenanceWorker.MARK_NANOS);
                     world.append(state(1, 1, 3 + i), List.of());
                     world.sync();
                 }

@@ -49,7 +49,7 @@ class DamagedLogTest {
         written.append(GROUP, state(1, 1, 2), List.of(entry(1, 1, 50), entry(1, 2, 50)));
         written.append(GROUP, HardState.EMPTY, List.of(entry(1, 3, 50)));
         sim.closeAsIfKilled(written);
-        byte[] mark = sim.read(SyncedFile.pathOf(sim.wal));
+        byte[] mark = sim.read(SyncPositionFile.pathOf(sim.wal));
         List<WalRecord> records = sim.records();
         int start = (int) records.get(records.size() - 1).offset();
         Path path = sim.wal.resolve(segment(0, 0));
@@ -75,7 +75,7 @@ class DamagedLogTest {
             throws IOException, StorageException {
         Path path = log.wal.resolve(segment(0, 0));
         log.write(path, bytes);
-        log.write(SyncedFile.pathOf(log.wal), mark);
+        log.write(SyncPositionFile.pathOf(log.wal), mark);
         int content = Math.max(lastByte(bytes) + 1, start);
         try (WalLogStore store = log.open()) {
             assertThat(Recovered.of(store, GROUP)).isEqualTo(expected);
@@ -255,7 +255,7 @@ class DamagedLogTest {
         }
         // Behind the place that the other's mark names.
         WalRecord last = log.records().get(7);
-        log.write(SyncedFile.pathOf(log.wal), log.read(SyncedFile.pathOf(other.wal)));
+        log.write(SyncPositionFile.pathOf(log.wal), log.read(SyncPositionFile.pathOf(other.wal)));
         overwrite(segment(0, 0), last.offset() + 20, new byte[] {1});
 
         assertThat(log.recovered().entries()).isEqualTo(entries(1, 1, 4, 77));
@@ -266,12 +266,12 @@ class DamagedLogTest {
         try (WalLogStore store = log.open()) {
             store.append(GROUP, state(1, 1, 0), entries(1, 1, 100, 80));
         }
-        byte[] mark = log.read(SyncedFile.pathOf(log.wal));
+        byte[] mark = log.read(SyncPositionFile.pathOf(log.wal));
         try (WalLogStore store = log.open()) {
             store.append(GROUP, state(1, 1, 0), entries(1, 101, 600, 80));
         }
         // As if the log had been closed at entry 100, and the rest were Go's.
-        log.write(SyncedFile.pathOf(log.wal), mark);
+        log.write(SyncPositionFile.pathOf(log.wal), mark);
         WalRecord damaged = log.records().stream()
                 .filter(record -> record.type() == RecordType.ENTRY)
                 .skip(110)

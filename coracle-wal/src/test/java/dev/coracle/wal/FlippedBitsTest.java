@@ -128,7 +128,7 @@ final class FlippedBitsTest {
     @Test
     void everyFlippedBitOfTheMarkChangesNothing() throws IOException, StorageException {
         log.open().close();
-        Path mark = SyncedFile.pathOf(log.wal);
+        Path mark = SyncPositionFile.pathOf(log.wal);
         flip(mark.getParent(), mark.getFileName().toString(), new Counts()).assertThatTheyAre(0, 0, 8_192, 0);
     }
 

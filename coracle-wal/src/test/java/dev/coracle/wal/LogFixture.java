@@ -56,14 +56,14 @@ final class LogFixture {
 
     /** Closes a log so that it looks as if its process had been killed: the mark of the last sync is that from before. */
     void closeAsIfKilled(WalLogStore store) throws IOException, StorageException {
-        byte[] before = read(SyncedFile.pathOf(wal));
+        byte[] before = read(SyncPositionFile.pathOf(wal));
         store.close();
-        write(SyncedFile.pathOf(wal), before);
+        write(SyncPositionFile.pathOf(wal), before);
     }
 
     /** Makes the log look as if another program had written it last, which knows of no marks. */
     void forgetMark() throws IOException {
-        disk.delete(SyncedFile.pathOf(wal));
+        disk.delete(SyncPositionFile.pathOf(wal));
     }
 
     byte[] read(Path path) throws IOException {

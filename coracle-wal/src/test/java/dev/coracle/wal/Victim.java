@@ -67,7 +67,7 @@ final class Victim {
             store.sync();
             out.println(APPENDED + index);
             out.flush();
-            store.housekeeping().doWork(index * Housekeeping.MARK_NANOS);
+            store.housekeeping().doWork(index * WalMaintenanceWorker.MARK_NANOS);
             if (index == SNAPSHOT_INDEX + 1) {
                 log.saveSnapshot(snapshotAt(SNAPSHOT_INDEX), new byte[300]);
                 store.appendSnapshot(GROUP, snapshotAt(SNAPSHOT_INDEX));
@@ -76,7 +76,7 @@ final class Victim {
                 out.flush();
                 store.release(GROUP, SNAPSHOT_INDEX);
                 // One segment becomes the next one, and another one is deleted.
-                while (store.housekeeping().doWork(index * Housekeeping.MARK_NANOS) > 0) {}
+                while (store.housekeeping().doWork(index * WalMaintenanceWorker.MARK_NANOS) > 0) {}
             }
             if (index % 4 == 0) {
                 store.close();

@@ -1,13 +1,13 @@
 package dev.coracle.wal;
 
-import dev.coracle.testsupport.WindowsRules;
+import dev.coracle.testsupport.WindowsFileSystemExtension;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The tests of the log and the snapshots again, under the rules of Windows. */
 @Tag("slow")
-@ExtendWith(WindowsRules.class)
+@ExtendWith(WindowsFileSystemExtension.class)
 class WindowsStorageTest {
     @Nested
     class LogContract extends WalContractTest {}

@@ -82,7 +82,7 @@ public final class CoreBenchCommand implements Callable<Integer> {
                 System.getProperty("os.name"),
                 System.getProperty("os.arch"),
                 effort.seconds());
-        ResultTable table = new ResultTable(out);
+        JmhResultPrinter table = new JmhResultPrinter(out);
         try {
             new Runner(options(effort), table).run();
         } catch (NoBenchmarksException none) {
@@ -103,7 +103,7 @@ public final class CoreBenchCommand implements Callable<Integer> {
                 .measurementIterations(effort.iterations())
                 .measurementTime(TimeValue.milliseconds(effort.millis()))
                 .addProfiler(GCProfiler.class)
-                .addProfiler(ProcessorTime.class)
+                .addProfiler(CpuTimeProfiler.class)
                 .shouldFailOnError(true)
                 .verbosity(VerboseMode.SILENT)
                 .build();

@@ -22,7 +22,7 @@ public class ProposeBenchmark {
     @Param({"1", "64"})
     public int entries = 1;
 
-    private CoreCluster cluster = new CoreCluster(1);
+    private InMemoryRaftCluster cluster = new InMemoryRaftCluster(1);
 
     /** The list of entries to propose. It is reused, as in a node, because the core does not keep the list. */
     private final List<Entry> batch = new ArrayList<>();
@@ -30,7 +30,7 @@ public class ProposeBenchmark {
     /** Elects a leader. */
     @Setup
     public void elect() {
-        cluster = new CoreCluster(cores);
+        cluster = new InMemoryRaftCluster(cores);
     }
 
     /**

@@ -13,12 +13,12 @@ public class TickBenchmark {
     /** A follower that receives no messages. */
     @State(Scope.Thread)
     public static class Follower {
-        private RawNode core = new CoreCluster(3).core(1);
+        private RawNode core = new InMemoryRaftCluster(3).core(1);
 
         /** Creates a follower whose election timer does not expire during an iteration. */
         @Setup(Level.Iteration)
         public void start() {
-            core = new CoreCluster(3).core(1);
+            core = new InMemoryRaftCluster(3).core(1);
             core.setElectionTimeout(Integer.MAX_VALUE);
         }
     }
@@ -30,12 +30,12 @@ public class TickBenchmark {
         @Param({"3", "5"})
         public int cores = 3;
 
-        private RawNode core = new CoreCluster(3).core(0);
+        private RawNode core = new InMemoryRaftCluster(3).core(0);
 
         /** Creates a cluster, and elects its leader. */
         @Setup
         public void elect() {
-            core = new CoreCluster(cores).core(0);
+            core = new InMemoryRaftCluster(cores).core(0);
         }
     }
 

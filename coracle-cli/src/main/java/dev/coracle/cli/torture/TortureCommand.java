@@ -1,10 +1,10 @@
 package dev.coracle.cli.torture;
 
-import dev.coracle.cli.torture.Shell.ShellException;
-import dev.coracle.cli.torture.Torture.Check;
-import dev.coracle.cli.torture.Torture.NotHereException;
+import dev.coracle.cli.torture.ClusterTortureRun.Check;
+import dev.coracle.cli.torture.ClusterTortureRun.NotHereException;
+import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
 import dev.coracle.cli.torture.host.HostProgram;
-import dev.coracle.cli.torture.host.ShardedMap;
+import dev.coracle.cli.torture.host.ShardedMapClient;
 import dev.coracle.examples.Folders;
 import dev.coracle.examples.ThisProgram;
 import dev.coracle.node.FileDisk;
@@ -84,7 +84,7 @@ public final class TortureCommand implements Callable<Integer> {
             split = "\\s*,\\s*",
             splitSynopsisLabel = ",",
             description = "These alone: ${COMPLETION-CANDIDATES}. Default: all that there can be here.")
-    private @Nullable List<Fault> faults;
+    private @Nullable List<FaultType> faults;
 
     @Option(
             names = "--dir",
@@ -120,7 +120,7 @@ public final class TortureCommand implements Callable<Integer> {
     @Option(
             names = "--hosts",
             description =
-                    "Instead of memstores: hosts, 3 by default, with a map in " + ShardedMap.SHARDS
+                    "Instead of memstores: hosts, 3 by default, with a map in " + ShardedMapClient.SHARDS
                             + " shards, and a bank. Only they get the faults SLOW_SYNC, REPLACE and DAMAGE (of one group's files). No backups are taken.")
     private boolean isOfHosts;
 
@@ -135,7 +135,11 @@ public final class TortureCommand implements Callable<Integer> {
             description = "With --hosts: the map and the bank are entities, and each process charges its own fee.")
     private boolean hasEntities;
 
-    @Option(names = Hosts.AS_HOST, hidden = true, arity = "1..*", description = "This process is a tortured host.")
+    @Option(
+            names = MultiGroupTortureSupport.AS_HOST,
+            hidden = true,
+            arity = "1..*",
+            description = "This process is a tortured host.")
     private @Nullable List<String> hostArguments;
 
     @Option(
@@ -147,7 +151,7 @@ public final class TortureCommand implements Callable<Integer> {
     private boolean isOfStore;
 
     @Option(
-            names = StoreProcesses.PART,
+            names = StoreProcessManager.PART,
             hidden = true,
             arity = "1..4",
             description = "This process is a member or a holder of a tortured store.")
@@ -201,7 +205,7 @@ public final class TortureCommand implements Callable<Integer> {
                 !hasMoves || (isOfHosts && (nodes == null || nodes > 3)),
                 "--moves: needs --hosts, and more than 3 --nodes");
         require(!hasEntities || isOfHosts, "--entities: needs --hosts");
-        for (Fault fault : faults()) {
+        for (FaultType fault : faults()) {
             require(isOfHosts || !fault.needsHosts(), "--faults: " + fault + " needs --hosts");
         }
         if (seed == null) {
@@ -209,7 +213,7 @@ public final class TortureCommand implements Callable<Integer> {
         }
         try {
             if (part != null) {
-                StoreProcesses.play(part, this::print);
+                StoreProcessManager.play(part, this::print);
                 return CommandLine.ExitCode.OK;
             }
             if (hostArguments != null) {
@@ -226,7 +230,7 @@ public final class TortureCommand implements Callable<Integer> {
             try {
                 List<String> trial = new ArrayList<>(unshare);
                 trial.add("true");
-                Shell.run(trial);
+                ExternalCommandRunner.run(trial);
             } catch (ShellException e) {
                 confined = "no namespaces of our own: " + e.getMessage();
                 return torture();
@@ -254,7 +258,7 @@ public final class TortureCommand implements Callable<Integer> {
                 List.of("unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"));
         String user;
         try {
-            user = Shell.run("id", "-u");
+            user = ExternalCommandRunner.run("id", "-u");
         } catch (ShellException e) {
             user = "";
         }
@@ -281,7 +285,7 @@ public final class TortureCommand implements Callable<Integer> {
         if (faults != null) {
             command.addAll(List.of(
                     "--faults",
-                    String.join(",", faults.stream().map(Fault::name).toList())));
+                    String.join(",", faults.stream().map(FaultType::name).toList())));
         }
         if (folder != null) {
             command.addAll(List.of("--dir", folder.toString()));
@@ -327,7 +331,7 @@ public final class TortureCommand implements Callable<Integer> {
         long chosen = seed == null ? 0 : seed;
         Path where = folder();
         int defaultNodes = hasMoves ? 4 : isOfStore || isOfHosts ? 3 : (int) Math.floorMod(chosen, 3L) + 3;
-        Torture.Options asked = new Torture.Options(
+        ClusterTortureRun.Options asked = new ClusterTortureRun.Options(
                 time(),
                 nodes == null ? defaultNodes : nodes,
                 chosen,
@@ -342,7 +346,8 @@ public final class TortureCommand implements Callable<Integer> {
                 where,
                 mainClass,
                 confined);
-        Run torture = isOfStore ? new StoreTorture(asked, this::print) : new Torture(asked, this::print);
+        TortureRun torture =
+                isOfStore ? new StoreTortureRun(asked, this::print) : new ClusterTortureRun(asked, this::print);
         Thread main = Thread.currentThread();
         Signals.onStop(main::interrupt);
         if (isInside) {
@@ -396,9 +401,9 @@ public final class TortureCommand implements Callable<Integer> {
         return Duration.ofMillis(chosen.multiply(BigDecimal.valueOf(60_000)).longValue());
     }
 
-    private Set<Fault> faults() {
+    private Set<FaultType> faults() {
         if (isLying) {
-            return EnumSet.of(Fault.POWER_ALL);
+            return EnumSet.of(FaultType.POWER_ALL);
         }
         return faults == null ? Set.of() : EnumSet.copyOf(faults);
     }
@@ -411,7 +416,8 @@ public final class TortureCommand implements Callable<Integer> {
                         ? ""
                         : " --faults "
                                 + String.join(
-                                        ",", faults.stream().map(Fault::name).toList()))
+                                        ",",
+                                        faults.stream().map(FaultType::name).toList()))
                 + (isOfStore ? " --store" : "")
                 + (isOfHosts ? " --hosts" : "")
                 + (hasMoves ? " --moves" : "")

@@ -3,7 +3,7 @@ package dev.coracle.cli.bank;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.commands.ClusterCommand;
-import dev.coracle.testkit.internal.operations.Operation;
+import dev.coracle.testkit.internal.operations.AdminOperationType;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** A new command of {@code cluster} must become an {@link Operation} of the bank, or be listed here. */
+/** A new command of {@code cluster} must become an {@link AdminOperationType} of the bank, or be listed here. */
 class EveryCommandTest {
     private static final List<String> CHANGE_NOTHING =
             List.of("status", "watch", "members", "groups", "placement", "can-stop", "verify");
@@ -24,7 +24,7 @@ class EveryCommandTest {
 
     @Test
     void eachCommandThatChangesSomethingIsAnOperationOrExempt() {
-        Stream<String> operations = Stream.of(Operation.values())
+        Stream<String> operations = Stream.of(AdminOperationType.values())
                 .flatMap(operation -> operation.commands().stream())
                 .distinct();
         List<String> known = Stream.of(operations, CHANGE_NOTHING.stream(), EXEMPT.keySet().stream())

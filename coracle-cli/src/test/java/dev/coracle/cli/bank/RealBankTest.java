@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.simulation.EntityBank;
-import dev.coracle.testkit.internal.bank.Bank;
-import dev.coracle.testkit.internal.bank.HeapAccount;
-import dev.coracle.testkit.internal.operations.Course;
-import dev.coracle.testkit.internal.operations.Operation;
-import dev.coracle.testkit.internal.run.OperationsRun;
+import dev.coracle.testkit.internal.bank.InMemoryAccount;
+import dev.coracle.testkit.internal.bank.SimulatedBank;
+import dev.coracle.testkit.internal.operations.AdminOperationType;
+import dev.coracle.testkit.internal.operations.AdminScenarioRunner;
+import dev.coracle.testkit.internal.run.AdminOperationsSimulation;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -29,13 +29,19 @@ class RealBankTest {
     @Test
     @Tag("quarter-1")
     void onTheHeap() {
-        run((site, random) -> new Bank(site, HeapAccount::new, random), Set.of(), Long.getLong("coracle.seed", 1));
+        run(
+                (site, random) -> new SimulatedBank(site, InMemoryAccount::new, random),
+                Set.of(),
+                Long.getLong("coracle.seed", 1));
     }
 
     @Test
     @Tag("quarter-2")
     void onRocksDb() {
-        run((site, random) -> new Bank(site, RocksDbAccount::new, random), Set.of(), Long.getLong("coracle.seed", 2));
+        run(
+                (site, random) -> new SimulatedBank(site, RocksDbAccount::new, random),
+                Set.of(),
+                Long.getLong("coracle.seed", 2));
     }
 
     /** Entities have no tenants. */
@@ -43,34 +49,35 @@ class RealBankTest {
     void withEntities() {
         run(
                 (site, random) -> new EntityBank(site, ShardAccess::onDisk, random, new HashSet<>()),
-                Set.of(Operation.CREATE),
+                Set.of(AdminOperationType.CREATE),
                 Long.getLong("coracle.seed", 3));
     }
 
-    private void run(OperationsRun.Businesses businesses, Set<Operation> leftOut, long seed) {
+    private void run(AdminOperationsSimulation.Businesses businesses, Set<AdminOperationType> leftOut, long seed) {
         System.out.println("RealBankTest: seed " + seed);
         SplittableRandom random = new SplittableRandom(seed);
-        List<Course.Step> steps = Stream.of(Operation.values())
+        List<AdminScenarioRunner.Step> steps = Stream.of(AdminOperationType.values())
                 .filter(operation -> !leftOut.contains(operation))
-                .map(operation -> new Course.Step(operation, random.nextLong()))
-                .sorted(Comparator.comparingLong(Course.Step::seed))
+                .map(operation -> new AdminScenarioRunner.Step(operation, random.nextLong()))
+                .sorted(Comparator.comparingLong(AdminScenarioRunner.Step::seed))
                 .toList();
         try (RealSite site = new RealSite(directory);
-                Course course = new Course(site, businesses.open(site, random.split()))) {
+                AdminScenarioRunner course = new AdminScenarioRunner(site, businesses.open(site, random.split()))) {
             course.begin(random);
             course.round(steps.subList(0, steps.size() / 2));
             course.round(steps.subList(steps.size() / 2, steps.size()));
 
             // An operation may have met hosts that another had stopped.
-            for (Course.Step step : steps) {
+            for (AdminScenarioRunner.Step step : steps) {
                 for (int tries = 0; tries < 5 && !course.performed().contains(step.operation()); tries++) {
-                    course.round(List.of(new Course.Step(step.operation(), random.nextLong())));
+                    course.round(List.of(new AdminScenarioRunner.Step(step.operation(), random.nextLong())));
                 }
             }
 
             assertThat(course.performed())
-                    .containsExactlyInAnyOrderElementsOf(
-                            steps.stream().map(Course.Step::operation).toList());
+                    .containsExactlyInAnyOrderElementsOf(steps.stream()
+                            .map(AdminScenarioRunner.Step::operation)
+                            .toList());
             assertThat(course.answeredRequests()).isPositive();
         }
     }

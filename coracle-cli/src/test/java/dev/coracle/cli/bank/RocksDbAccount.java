@@ -2,10 +2,10 @@ package dev.coracle.cli.bank;
 
 import dev.coracle.node.StorageException;
 import dev.coracle.rocksdb.RocksDbStateMachine;
-import dev.coracle.testkit.internal.bank.Account;
+import dev.coracle.testkit.internal.bank.AccountStateMachine;
+import dev.coracle.testkit.internal.bank.BankBusinessLogic;
 import dev.coracle.testkit.internal.bank.Booking;
 import dev.coracle.testkit.internal.bank.Command;
-import dev.coracle.testkit.internal.bank.Teller;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -13,10 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** An account with one row for each line of its journal. */
-final class RocksDbAccount extends RocksDbStateMachine<Command, List<Booking>> implements Account {
-    private final Teller teller;
+final class RocksDbAccount extends RocksDbStateMachine<Command, List<Booking>> implements AccountStateMachine {
+    private final BankBusinessLogic teller;
 
-    RocksDbAccount(Teller teller) {
+    RocksDbAccount(BankBusinessLogic teller) {
         this.teller = teller;
     }
 
@@ -27,7 +27,7 @@ final class RocksDbAccount extends RocksDbStateMachine<Command, List<Booking>> i
     }
 
     @Override
-    public Teller teller() {
+    public BankBusinessLogic teller() {
         return teller;
     }
 

@@ -10,7 +10,7 @@ class TortureTest {
     @ParameterizedTest
     @CsvSource({"PT0.5S, 1", "PT30S, 50", "PT5M, 500"})
     void aRunNeedsWritesInProportionToItsLength(Duration time, long least) {
-        assertThat(Torture.Check.ofLoad(least, time).held()).isTrue();
-        assertThat(Torture.Check.ofLoad(least - 1, time).held()).isFalse();
+        assertThat(ClusterTortureRun.Check.ofLoad(least, time).held()).isTrue();
+        assertThat(ClusterTortureRun.Check.ofLoad(least - 1, time).held()).isFalse();
     }
 }

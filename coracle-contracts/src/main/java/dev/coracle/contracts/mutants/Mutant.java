@@ -12,7 +12,7 @@ package dev.coracle.contracts.mutants;
 public record Mutant(String name, String rule, String file, String oldText, String newText) {
     /** The binary name of the class that changes. */
     public String className() {
-        return ProjectCopy.className(file);
+        return MutatingClassLoader.className(file);
     }
 
     /**

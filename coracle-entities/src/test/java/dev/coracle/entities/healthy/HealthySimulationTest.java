@@ -11,9 +11,9 @@ import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.node.StorageException;
-import dev.coracle.testkit.internal.base.MemberFiles;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,18 +34,18 @@ class HealthySimulationTest {
     @ParameterizedTest
     @MethodSource("seeds")
     void noSafeguardHarmsAHealthyCluster(long seed) {
-        try (Processes processes = new Processes(seed);
+        try (SimulationEnvironment processes = new SimulationEnvironment(seed);
                 HealthyRun run = new HealthyRun(new SimulatedMachines(processes), seed)) {
             run.run();
         }
     }
 
     private static final class SimulatedMachines implements HealthyRun.Machines {
-        private final Processes processes;
+        private final SimulationEnvironment processes;
         private final SimProcess client;
         private final RaftHost[] hosts = new RaftHost[HealthyRun.HOSTS];
 
-        SimulatedMachines(Processes processes) {
+        SimulatedMachines(SimulationEnvironment processes) {
             this.processes = processes;
             while (processes.hosts() < hosts.length) {
                 processes.host(processes.addHost()).synchronizeCalendar();
@@ -76,7 +76,7 @@ class HealthySimulationTest {
                     hosts[host] = shop.builder(wallets)
                             .members(members())
                             .raftAddress(processes.address(host))
-                            .dataDirectory(MemberFiles.DIRECTORY)
+                            .dataDirectory(MemberFilePaths.DIRECTORY)
                             .segmentBytes(64 << 10)
                             .start(process.world());
                 } catch (StartException | StorageException e) {

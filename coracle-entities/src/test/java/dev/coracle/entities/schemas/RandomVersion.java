@@ -2,7 +2,7 @@ package dev.coracle.entities.schemas;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.contracts.mutants.MutatingClassLoader;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -217,7 +217,8 @@ final class RandomVersion {
     private static void compile(List<RandomVersion> versions) {
         Map<String, String> sources = new LinkedHashMap<>();
         versions.forEach(version -> sources.put("Version" + version.number + ".java", version.toString()));
-        Map<String, byte[]> classes = ProjectCopy.compile(List.of(ProjectCopy.testClasses("entities")), sources);
+        Map<String, byte[]> classes =
+                MutatingClassLoader.compile(List.of(MutatingClassLoader.testClasses("entities")), sources);
         ClassLoader loader = new ClassLoader(RandomVersion.class.getClassLoader()) {
             @Override
             protected Class<?> findClass(String name) throws ClassNotFoundException {

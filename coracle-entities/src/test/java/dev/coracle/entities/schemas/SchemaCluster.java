@@ -22,9 +22,9 @@ import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
 import dev.coracle.entities.schemas.DataModel.Promise;
-import dev.coracle.testkit.internal.base.MemberFiles;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.world.SimProcess;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -71,7 +71,7 @@ final class SchemaCluster {
             SimProcess process = processes.boot(processes.host(number));
             RaftHostBuilder builder = RaftHost.builder()
                     .raftAddress(processes.address(number))
-                    .dataDirectory(MemberFiles.DIRECTORY)
+                    .dataDirectory(MemberFilePaths.DIRECTORY)
                     .segmentBytes(1 << 16)
                     .heartbeatTicks(3)
                     .shards(Release.TYPE, groupType(this).snapshotEntries(100).catchUpEntries(10), shards);
@@ -136,7 +136,7 @@ final class SchemaCluster {
         }
     }
 
-    final Processes processes;
+    final SimulationEnvironment processes;
     final List<Machine> machines = new ArrayList<>();
     final HostClient client;
     final int shards;
@@ -150,7 +150,7 @@ final class SchemaCluster {
     SchemaCluster(long seed, int hosts, int shards, DataModel model) {
         this.shards = shards;
         this.model = model;
-        processes = new Processes(seed);
+        processes = new SimulationEnvironment(seed);
         IntStream.range(0, hosts).forEach(number -> machines.add(new Machine()));
         operator = processes.bootClient();
         operator.host().synchronizeCalendar();

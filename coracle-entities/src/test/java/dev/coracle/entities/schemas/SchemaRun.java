@@ -11,7 +11,7 @@ import dev.coracle.entities.schemas.RandomVersion.Role;
 import dev.coracle.entities.schemas.SchemaCallers.Call;
 import dev.coracle.entities.schemas.SchemaCallers.Caller;
 import dev.coracle.entities.schemas.SchemaCluster.Machine;
-import dev.coracle.testkit.internal.base.MutedLogs;
+import dev.coracle.testkit.internal.base.LogOutputSuppressor;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
@@ -71,7 +71,7 @@ public final class SchemaRun {
             }
         };
         if (!Boolean.getBoolean("coracle.trace")) {
-            return MutedLogs.during(whole);
+            return LogOutputSuppressor.during(whole);
         }
         run.versions.forEach(System.out::println);
         run.cluster.processes.setDiary(System.out::println);

@@ -2,9 +2,9 @@ package dev.coracle.entities.schemas;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.contracts.mutants.MutantDetectionHints;
+import dev.coracle.contracts.mutants.MutatingClassLoader;
 import dev.coracle.entities.EntityAdmin;
 import dev.coracle.entities.schemas.DataModel.Promise;
 import dev.coracle.entities.simulation.EntityBugsTest;
@@ -113,8 +113,8 @@ class SchemaSimulationTest {
 
     @Test
     void eachBugCanBePlantedAndEachPromiseHasOne() {
-        BUGS.forEach(
-                bug -> assertThat(bug.plantIn(ProjectCopy.source(bug.file()))).isNotEmpty());
+        BUGS.forEach(bug ->
+                assertThat(bug.plantIn(MutatingClassLoader.source(bug.file()))).isNotEmpty());
         assertThat(BUGS)
                 .extracting(Mutant::rule)
                 .containsAll(Stream.of(Promise.values()).map(Promise::name).toList());
@@ -124,16 +124,16 @@ class SchemaSimulationTest {
     @Tag("long")
     @Tag("background")
     Stream<DynamicTest> eachBugIsFoundByItsPromise() {
-        KnownFinds known = new KnownFinds("entities");
+        MutantDetectionHints known = new MutantDetectionHints("entities");
         return BUGS.stream()
-                .filter(bug -> KnownFinds.isHunted(bug)
+                .filter(bug -> MutantDetectionHints.isHunted(bug)
                         && bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> hunt(bug, known)));
     }
 
-    private static void hunt(Mutant bug, KnownFinds known) throws Exception {
+    private static void hunt(Mutant bug, MutantDetectionHints known) throws Exception {
         long first = known.placeOf(bug).map(Long::valueOf).orElse(0L);
-        try (ProjectCopy copy = EntityBugsTest.copyWith(bug)) {
+        try (MutatingClassLoader copy = EntityBugsTest.copyWith(bug)) {
             for (long seed = first; seed < first + MAX_SEEDS; seed++) {
                 System.out.println("SchemaSimulationTest: seed " + seed + " for: " + bug.name());
                 if (String.valueOf(copy.call("entities.schemas.SchemaRun", "failureOf", seed))

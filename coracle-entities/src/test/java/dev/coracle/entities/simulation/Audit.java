@@ -9,7 +9,7 @@ import dev.coracle.entities.internal.format.Letter;
 import dev.coracle.entities.internal.format.RowKeys;
 import dev.coracle.entities.internal.format.ShardCountersAndCursors;
 import dev.coracle.entities.internal.format.ShardRequest;
-import dev.coracle.testkit.internal.operations.Change;
+import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -218,7 +218,7 @@ final class Audit {
                 applied,
                 sent,
                 events);
-        boolean isUncommitted = life.origin instanceof Change.Recovery recovery
+        boolean isUncommitted = life.origin instanceof GroupLifecycleChange.Recovery recovery
                 && index > recovery.commit()
                 && index < life.firstOwnIndex;
         Past past = before;

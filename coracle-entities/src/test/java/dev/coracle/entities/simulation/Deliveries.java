@@ -3,7 +3,7 @@ package dev.coracle.entities.simulation;
 import dev.coracle.effects.EffectId;
 import dev.coracle.effects.Event;
 import dev.coracle.entities.Refusal;
-import dev.coracle.testkit.internal.operations.Change;
+import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -165,14 +165,14 @@ final class Deliveries {
                                 .count();
                         if (count == 0
                                 ? !shard.hasDropped.test(other.name)
-                                : count > 1 && successor.origin instanceof Change.Creation) {
+                                : count > 1 && successor.origin instanceof GroupLifecycleChange.Creation) {
                             found.add(Promise.DELETIONS + ": " + mail + " has arrived " + count + " times");
                         }
                     });
             taken.stream()
                     .filter(mail -> other.equals(senders.get(mail)) && !mail.mayBounce())
                     .filter(mail -> arrived.contains(new Past.Received(mail.reversed(), Refusal.UNDELIVERED))
-                            || (successor.origin instanceof Change.Creation && received.contains(mail)))
+                            || (successor.origin instanceof GroupLifecycleChange.Creation && received.contains(mail)))
                     .forEach(mail -> found.add(
                             Promise.DELETIONS + ": " + mail + " counts as undelivered, but " + shard.life + " had it"));
         }
@@ -206,7 +206,7 @@ final class Deliveries {
                     Life recipient = lives.current.get(Account.shardOf(mail.to()));
                     if (!returned.add(mail)
                             || (lives.isCurrent(senders.get(mail))
-                                    && recipient.origin instanceof Change.Creation
+                                    && recipient.origin instanceof GroupLifecycleChange.Creation
                                     && recipient.latest().received().anyMatch(mail::equals))) {
                         found.add(Promise.DELETIONS + ": " + mail + " has come back, and counts again");
                     }

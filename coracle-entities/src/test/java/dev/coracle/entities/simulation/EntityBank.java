@@ -17,10 +17,10 @@ import dev.coracle.entities.EntityType;
 import dev.coracle.entities.internal.leader.CrossShardPoisonJobTracker;
 import dev.coracle.entities.internal.shard.ShardGroupTypeFactory;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
-import dev.coracle.testkit.internal.operations.Business;
-import dev.coracle.testkit.internal.operations.Release;
-import dev.coracle.testkit.internal.operations.Reports;
-import dev.coracle.testkit.internal.operations.Site;
+import dev.coracle.testkit.internal.operations.AdminOperationListener;
+import dev.coracle.testkit.internal.operations.ApplicationRelease;
+import dev.coracle.testkit.internal.operations.ApplicationUnderTest;
+import dev.coracle.testkit.internal.operations.HostInfrastructure;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -38,7 +38,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** Two types of entities, with two shards each, as the application of the operators. In a third of the runs they have room for only a few messages. */
-public final class EntityBank implements Business {
+public final class EntityBank implements ApplicationUnderTest {
     /** Creates replicas, on the heap or on disk. */
     public interface Machines {
         ShardStateMachine create(EntityType<?> type, String group, CrossShardPoisonJobTracker neighbours);
@@ -46,7 +46,7 @@ public final class EntityBank implements Business {
 
     private record Handles(Entities<Account> accounts, EntityAdmin admin) {}
 
-    private final Site site;
+    private final HostInfrastructure site;
     private final Machines shards;
     private final Random chance;
     private final boolean isTight;
@@ -64,7 +64,7 @@ public final class EntityBank implements Business {
     private volatile boolean declaresCards = true;
 
     /** @param seen gets the names of the cases that have occurred */
-    public EntityBank(Site site, Machines shards, SplittableRandom random, Set<String> seen) {
+    public EntityBank(HostInfrastructure site, Machines shards, SplittableRandom random, Set<String> seen) {
         this.site = site;
         this.shards = shards;
         chance = new Random(random.nextLong());
@@ -103,7 +103,7 @@ public final class EntityBank implements Business {
     }
 
     @Override
-    public void configure(RaftHostBuilder host, Release release) {
+    public void configure(RaftHostBuilder host, ApplicationRelease release) {
         newestVersion = release.version();
         int fee = chance.nextInt(100);
         Function<Life, Rules> rules = life -> new Rules(
@@ -205,7 +205,7 @@ public final class EntityBank implements Business {
     }
 
     @Override
-    public Reports reports() {
+    public AdminOperationListener reports() {
         return new OperatorReports(audit, site::note);
     }
 

@@ -2,10 +2,10 @@ package dev.coracle.entities.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.ProjectCopy;
-import dev.coracle.testkit.internal.operations.Operation;
+import dev.coracle.contracts.mutants.MutantDetectionHints;
+import dev.coracle.contracts.mutants.MutatingClassLoader;
+import dev.coracle.testkit.internal.operations.AdminOperationType;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.TestFactory;
 public class EntityBugsTest {
     private static final int MAX_SEEDS = 100;
     private static final List<Path> FOLDERS =
-            List.of(ProjectCopy.mainClasses("entities").get(0), ProjectCopy.testClasses("entities"));
+            List.of(MutatingClassLoader.mainClasses("entities").get(0), MutatingClassLoader.testClasses("entities"));
     private static final List<Mutant> BUGS = List.of(
             bug(
                     "an outdated batch is accepted",
@@ -218,8 +218,8 @@ public class EntityBugsTest {
             bug("a copy runs inherited work", Promise.RESTORES, "leader/ShardBatchBuilder", "!turn.isHeld()", "true"));
 
     /** The promises that only seeds with a certain operation can break. */
-    private static final Map<Promise, Operation> NEEDED =
-            Map.of(Promise.RESTORES, Operation.RESTORE_COPY, Promise.DELETIONS, Operation.DELETE);
+    private static final Map<Promise, AdminOperationType> NEEDED =
+            Map.of(Promise.RESTORES, AdminOperationType.RESTORE_COPY, Promise.DELETIONS, AdminOperationType.DELETE);
 
     private static Mutant bug(String name, Promise rule, String file, String oldText, String newText) {
         return new Mutant(name, rule.name(), "entities/internal/" + file + ".java", oldText, newText);
@@ -227,8 +227,8 @@ public class EntityBugsTest {
 
     @Test
     void eachBugCanBePlantedAndEachPromiseHasOne() {
-        BUGS.forEach(
-                bug -> assertThat(bug.plantIn(ProjectCopy.source(bug.file()))).isNotEmpty());
+        BUGS.forEach(bug ->
+                assertThat(bug.plantIn(MutatingClassLoader.source(bug.file()))).isNotEmpty());
         assertThat(BUGS)
                 .extracting(Mutant::rule)
                 .containsAll(Stream.of(Promise.values()).map(Promise::name).toList());
@@ -238,17 +238,17 @@ public class EntityBugsTest {
     @Tag("long")
     @Tag("background")
     Stream<DynamicTest> isFoundByItsPromise() {
-        KnownFinds known = new KnownFinds("entities");
+        MutantDetectionHints known = new MutantDetectionHints("entities");
         return BUGS.stream()
-                .filter(bug -> KnownFinds.isHunted(bug)
+                .filter(bug -> MutantDetectionHints.isHunted(bug)
                         && bug.name().matches(System.getProperty("coracle.harness.only", ".*")))
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> hunt(bug, known)));
     }
 
-    private static void hunt(Mutant bug, KnownFinds known) throws Exception {
-        Operation needed = NEEDED.get(Promise.valueOf(bug.rule()));
+    private static void hunt(Mutant bug, MutantDetectionHints known) throws Exception {
+        AdminOperationType needed = NEEDED.get(Promise.valueOf(bug.rule()));
         long seed = known.placeOf(bug).map(Long::valueOf).orElse(1L);
-        try (ProjectCopy copy = copyWith(bug)) {
+        try (MutatingClassLoader copy = copyWith(bug)) {
             for (int runs = 0; runs < MAX_SEEDS; runs++, seed++) {
                 seed = needed == null ? seed : EntitySeeds.seedWith(needed, seed);
                 System.out.println("EntityBugsTest: seed " + seed + " for: " + bug.name());
@@ -264,10 +264,11 @@ public class EntityBugsTest {
     }
 
     /** All bugs share the framework's classes, which are then compiled only once. */
-    public static ProjectCopy copyWith(Mutant bug) {
-        return new ProjectCopy(
+    public static MutatingClassLoader copyWith(Mutant bug) {
+        return new MutatingClassLoader(
                 FOLDERS,
-                ProjectCopy.compile(FOLDERS, Map.of(bug.file(), bug.plantIn(ProjectCopy.source(bug.file()))))) {
+                MutatingClassLoader.compile(
+                        FOLDERS, Map.of(bug.file(), bug.plantIn(MutatingClassLoader.source(bug.file()))))) {
             @Override
             protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
                 return name.contains(".entities.")

@@ -4,11 +4,11 @@ import dev.coracle.entities.internal.shard.InMemoryShard;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.SeedReport;
 import dev.coracle.testkit.Violation;
-import dev.coracle.testkit.internal.base.MutedLogs;
-import dev.coracle.testkit.internal.base.Plan;
-import dev.coracle.testkit.internal.operations.Operation;
-import dev.coracle.testkit.internal.run.OperationsRun;
-import dev.coracle.testkit.internal.run.SeedRun;
+import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
+import dev.coracle.testkit.internal.base.LogOutputSuppressor;
+import dev.coracle.testkit.internal.operations.AdminOperationType;
+import dev.coracle.testkit.internal.run.AdminOperationsSimulation;
+import dev.coracle.testkit.internal.run.SeededSimulationRun;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.Set;
@@ -23,16 +23,16 @@ public final class EntitySeeds {
     static SeedReport run(long seed, Set<String> seen) {
         Consumer<String> diary = Boolean.getBoolean("coracle.trace") ? System.out::println : null;
         Supplier<SeedReport> whole = () -> {
-            try (OperationsRun run = new OperationsRun(
+            try (AdminOperationsSimulation run = new AdminOperationsSimulation(
                     seed,
-                    new SeedRun.Options(EnumSet.allOf(Fault.class), 0, Plan.ALL, diary),
+                    new SeededSimulationRun.Options(EnumSet.allOf(Fault.class), 0, FaultAndOperationFilter.ALL, diary),
                     (site, random) -> new EntityBank(site, InMemoryShard::new, random, seen))) {
                 SeedReport report = run.run();
                 seen.addAll(run.callsDuringFaults());
                 return report;
             }
         };
-        return diary == null ? MutedLogs.during(whole) : whole.get();
+        return diary == null ? LogOutputSuppressor.during(whole) : whole.get();
     }
 
     /** Empty if the seed passes. */
@@ -46,7 +46,7 @@ public final class EntitySeeds {
     }
 
     /** The first seed from a given one on that has an operation among its kinds for certain. */
-    static long seedWith(Operation operation, long from) {
-        return from + Math.floorMod(operation.ordinal() - from, Operation.values().length);
+    static long seedWith(AdminOperationType operation, long from) {
+        return from + Math.floorMod(operation.ordinal() - from, AdminOperationType.values().length);
     }
 }

@@ -11,7 +11,7 @@ import dev.coracle.entities.EntityView;
 import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Table;
 import dev.coracle.testkit.SeedReport;
-import dev.coracle.testkit.internal.operations.Operation;
+import dev.coracle.testkit.internal.operations.AdminOperationType;
 import java.lang.reflect.Method;
 import java.util.HashSet;
 import java.util.List;
@@ -109,28 +109,33 @@ class EntitySimulationTest {
                 "OVERLOADED RETRY",
                 "DEPLOY");
         Set<String> seen = new TreeSet<>();
-        runUntil(List.of(Refusal.SHARDS_DELETED), Operation.DELETE, SEED_WITH_DELETED_SHARDS, seen);
-        Stream.of(Operation.SKIP_ENTRY, Operation.RECOVER, Operation.RESTORE_GROUP, Operation.RESTORE_COPY)
+        runUntil(List.of(Refusal.SHARDS_DELETED), AdminOperationType.DELETE, SEED_WITH_DELETED_SHARDS, seen);
+        Stream.of(
+                        AdminOperationType.SKIP_ENTRY,
+                        AdminOperationType.RECOVER,
+                        AdminOperationType.RESTORE_GROUP,
+                        AdminOperationType.RESTORE_COPY)
                 .forEach(operation -> runUntil(List.of(operation.name()), operation, 1, seen));
-        runUntil(expected, Operation.DEPLOY, 1, seen);
+        runUntil(expected, AdminOperationType.DEPLOY, 1, seen);
     }
 
     /**
      * Runs the seeds that {@code coracle.seed} (the first seed) and {@code coracle.seeds} (their number) select. With
-     * {@code coracle.operation}, it runs only seeds that include this {@link Operation}.
+     * {@code coracle.operation}, it runs only seeds that include this {@link AdminOperationType}.
      */
     @TestFactory
     @EnabledIfSystemProperty(named = "coracle.seed", matches = "\\d+")
     Stream<DynamicTest> selectedSeedsPass() {
         String operation = System.getProperty("coracle.operation");
         LongUnaryOperator next =
-                from -> operation == null ? from : EntitySeeds.seedWith(Operation.valueOf(operation), from);
+                from -> operation == null ? from : EntitySeeds.seedWith(AdminOperationType.valueOf(operation), from);
         return LongStream.iterate(next.applyAsLong(Long.getLong("coracle.seed")), seed -> next.applyAsLong(seed + 1))
                 .limit(Long.getLong("coracle.seeds", 1))
                 .mapToObj(seed -> DynamicTest.dynamicTest("seed " + seed, () -> run(seed, new HashSet<>())));
     }
 
-    private static void runUntil(List<String> expected, Operation operation, long firstSeed, Set<String> seen) {
+    private static void runUntil(
+            List<String> expected, AdminOperationType operation, long firstSeed, Set<String> seen) {
         long seed = firstSeed - 1;
         for (int runs = 0; runs < MAX_SEEDS && !seen.containsAll(expected); runs++) {
             seed = EntitySeeds.seedWith(operation, seed + 1);

@@ -1,7 +1,7 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.World;
-import dev.coracle.testkit.internal.operations.Change;
+import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +10,7 @@ import java.util.TreeMap;
 /** A shard under one cluster id: from its creation, restore or recovery until the next. Guarded by the {@link Audit}. */
 final class Life {
     final String name;
-    final Change origin;
+    final GroupLifecycleChange origin;
     final long key;
 
     /** By the indexes of the entries. */
@@ -35,7 +35,7 @@ final class Life {
 
     volatile List<String> leftovers = List.of();
 
-    Life(World.Replica replica, Change origin, Past empty) {
+    Life(World.Replica replica, GroupLifecycleChange origin, Past empty) {
         name = replica.group();
         key = replica.key();
         this.origin = origin;

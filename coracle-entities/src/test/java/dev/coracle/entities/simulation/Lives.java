@@ -1,8 +1,8 @@
 package dev.coracle.entities.simulation;
 
 import dev.coracle.World;
-import dev.coracle.testkit.internal.operations.Backup;
-import dev.coracle.testkit.internal.operations.Change;
+import dev.coracle.testkit.internal.operations.BackupAttempt;
+import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -21,8 +21,8 @@ final class Lives {
     final List<Life> all = new ArrayList<>();
     final Map<String, Life> current = new TreeMap<>();
     private final Map<Long, Life> byCluster = new HashMap<>();
-    private final Map<String, Change> changes = new HashMap<>();
-    private final Map<Backup, Contents> backups = new HashMap<>();
+    private final Map<String, GroupLifecycleChange> changes = new HashMap<>();
+    private final Map<BackupAttempt, Contents> backups = new HashMap<>();
     private int restores;
 
     /** How many shards the operator has created. */
@@ -35,16 +35,17 @@ final class Lives {
     }
 
     private Life begin(World.Replica replica) {
-        Life life = new Life(replica, changes.getOrDefault(replica.group(), new Change.Creation()), empty);
+        Life life =
+                new Life(replica, changes.getOrDefault(replica.group(), new GroupLifecycleChange.Creation()), empty);
         Life before = current.get(life.name);
         all.add(life);
-        if (life.origin instanceof Change.Recovery recovery) {
+        if (life.origin instanceof GroupLifecycleChange.Recovery recovery) {
             life.inherited = before.upTo(recovery.commit());
             life.moment = life;
         } else if (before != null && before.key > life.key) {
             // A host has learnt late of a restore that was repeated since.
             return life;
-        } else if (life.origin instanceof Change.Restore restore) {
+        } else if (life.origin instanceof GroupLifecycleChange.Restore restore) {
             Contents contents = backups.get(restore.backup());
             contents.pasts.forEach((source, past) -> {
                 if (source.name.equals(restore.source())) {
@@ -67,29 +68,30 @@ final class Lives {
     /** Whether the operator is deleting the shards of cards, or has not created them again yet. */
     boolean lacksCards() {
         String shard = Account.shardsOf(Account.CARDS).get(0);
-        return changes.get(shard) instanceof Change.Deletion || (hasDeletedCards && !current.containsKey(shard));
+        return changes.get(shard) instanceof GroupLifecycleChange.Deletion
+                || (hasDeletedCards && !current.containsKey(shard));
     }
 
     Stream<Life> named(String name) {
         return all.stream().filter(life -> life.name.equals(name));
     }
 
-    void beforeChange(String name, Change change) {
+    void beforeChange(String name, GroupLifecycleChange change) {
         changes.put(name, change);
-        hasDeletedCards |= change instanceof Change.Deletion && Account.isCard(name);
-        if (change instanceof Change.Restore restore && restore.isOfAll()) {
+        hasDeletedCards |= change instanceof GroupLifecycleChange.Deletion && Account.isCard(name);
+        if (change instanceof GroupLifecycleChange.Restore restore && restore.isOfAll()) {
             restores++;
         }
     }
 
     void afterChange(String name) {
-        if (changes.remove(name) instanceof Change.Creation) {
+        if (changes.remove(name) instanceof GroupLifecycleChange.Creation) {
             creations.incrementAndGet();
         }
         named(name).forEach(life -> life.hasEnded = !isCurrent(life));
     }
 
-    void beforeBackup(Backup backup) {
+    void beforeBackup(BackupAttempt backup) {
         backups.put(
                 backup,
                 new Contents(
@@ -97,7 +99,7 @@ final class Lives {
                         backup.isOfOneMoment() && allAgree()));
     }
 
-    void afterBackup(Backup backup) {
+    void afterBackup(BackupAttempt backup) {
         Contents contents = backups.get(backup);
         contents.pasts.keySet().removeIf(life -> changes.containsKey(life.name) || !isCurrent(life));
         backups.put(backup, new Contents(contents.pasts, contents.agrees && allAgree()));

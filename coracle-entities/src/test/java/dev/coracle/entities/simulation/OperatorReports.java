@@ -5,9 +5,9 @@ import dev.coracle.effects.EffectsStatus;
 import dev.coracle.effects.Gap;
 import dev.coracle.effects.LastEvent;
 import dev.coracle.effects.PendingTimer;
-import dev.coracle.testkit.internal.operations.Backup;
-import dev.coracle.testkit.internal.operations.Change;
-import dev.coracle.testkit.internal.operations.Reports;
+import dev.coracle.testkit.internal.operations.AdminOperationListener;
+import dev.coracle.testkit.internal.operations.BackupAttempt;
+import dev.coracle.testkit.internal.operations.GroupLifecycleChange;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Tells the audit what the operator does and hears, under the audit's lock. */
-record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
+record OperatorReports(Audit audit, Consumer<String> diary) implements AdminOperationListener {
     private void note(String line, Consumer<Lives> change) {
         synchronized (audit) {
             diary.accept(line);
@@ -24,7 +24,7 @@ record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
     }
 
     @Override
-    public void beforeChange(String group, Change change) {
+    public void beforeChange(String group, GroupLifecycleChange change) {
         note(group + " gets a " + change.getClass().getSimpleName(), lives -> lives.beforeChange(group, change));
     }
 
@@ -84,17 +84,17 @@ record OperatorReports(Audit audit, Consumer<String> diary) implements Reports {
     public void onTimers(String group, List<PendingTimer> timers) {}
 
     @Override
-    public void beforeBackup(Backup backup) {
+    public void beforeBackup(BackupAttempt backup) {
         note("a backup begins", lives -> lives.beforeBackup(backup));
     }
 
     @Override
-    public void afterBackup(Backup backup) {
+    public void afterBackup(BackupAttempt backup) {
         note("a backup ends", lives -> lives.afterBackup(backup));
     }
 
     @Override
-    public void onClusterLost(Backup backup) {
+    public void onClusterLost(BackupAttempt backup) {
         note("the cluster is given up", Lives::onClusterLost);
     }
 

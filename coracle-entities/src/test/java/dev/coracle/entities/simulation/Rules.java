@@ -6,7 +6,7 @@ import dev.coracle.entities.Refusal;
 import dev.coracle.entities.Task;
 import dev.coracle.entities.TestEntities;
 import dev.coracle.entities.internal.format.Letter;
-import dev.coracle.testkit.internal.operations.Release;
+import dev.coracle.testkit.internal.operations.ApplicationRelease;
 import java.time.Instant;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param messages counts the runs of messages that have returned
  */
 record Rules(
-        Release release,
+        ApplicationRelease release,
         int fee,
         int fanOut,
         int tickMillis,

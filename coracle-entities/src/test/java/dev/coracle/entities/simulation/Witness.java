@@ -15,7 +15,7 @@ import dev.coracle.entities.internal.format.ShardRequest;
 import dev.coracle.entities.internal.format.ShardResponse;
 import dev.coracle.entities.internal.shard.ShardAccess;
 import dev.coracle.entities.internal.shard.ShardStateMachine;
-import dev.coracle.testkit.internal.base.BugException;
+import dev.coracle.testkit.internal.base.SimulatedBugException;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -106,7 +106,7 @@ final class Witness implements InvocationHandler {
                 && letter.reason() == null
                 && Mail.of(letter).step().bug() > rules.release().fixedBugs()) {
             // No rule can stop a replica, so this stands for a bug of the library.
-            throw new BugException();
+            throw new SimulatedBugException();
         }
         if (name.equals("apply")) {
             pauses = shard.state().head().progress().suspicions().stream()

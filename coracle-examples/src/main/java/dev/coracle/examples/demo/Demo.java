@@ -179,7 +179,7 @@ public final class Demo implements Callable<Integer> {
                     member.number(), member.raftAddress(), member.url(), member == leader ? "   leads" : "");
         }
 
-        try (Writers writers = new Writers(web, members, KEYS)) {
+        try (ConcurrentWriteWorkload writers = new ConcurrentWriteWorkload(web, members, KEYS)) {
             table.addAll(writeAndKill(writers));
             table.addAll(verify(writers));
         }
@@ -240,7 +240,7 @@ public final class Demo implements Callable<Integer> {
     /**
      * Writes all keys, kills the leader when half of them are acknowledged, and records how the other members recover.
      */
-    private List<Row> writeAndKill(Writers writers) throws InterruptedException, DemoFailedException {
+    private List<Row> writeAndKill(ConcurrentWriteWorkload writers) throws InterruptedException, DemoFailedException {
         print("Writing %,d keys through all three", KEYS);
         long begin = System.nanoTime();
         CompletableFuture<Kill> kill = new CompletableFuture<>();
@@ -309,7 +309,7 @@ public final class Demo implements Callable<Integer> {
     }
 
     /** Compares the states of the three members, and reads back every acknowledged key. */
-    private List<Row> verify(Writers writers) throws InterruptedException {
+    private List<Row> verify(ConcurrentWriteWorkload writers) throws InterruptedException {
         print("Comparing the three, and reading back what was acknowledged");
         Set<String> states = new LinkedHashSet<>();
         for (MemstoreProcess member : members) {
@@ -326,7 +326,7 @@ public final class Demo implements Callable<Integer> {
         for (int key : writers.acknowledged()) {
             // Read from each member in turn, since every member must return what any member has acknowledged.
             Web.Answer answer = web.get(members.get(key % members.size()), "/store/" + key);
-            if (!answer.isOk() || !answer.text().equals(Writers.value(key))) {
+            if (!answer.isOk() || !answer.text().equals(ConcurrentWriteWorkload.value(key))) {
                 lost.add(key);
             }
         }

@@ -21,7 +21,7 @@ public final class Ledger {
     public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** The total balance of all accounts, in cents. */
-    public static final long TOTAL_CENTS = Audit.OPENING_CENTS * Audit.CUSTOMERS.size();
+    public static final long TOTAL_CENTS = BalanceAuditor.OPENING_CENTS * BalanceAuditor.CUSTOMERS.size();
 
     private static final int POLL_MILLIS = 100;
     /**
@@ -33,13 +33,13 @@ public final class Ledger {
 
     private final HostClient client;
     private final Entities<Account> accounts;
-    private final Statement statement;
-    private final Audit audit = new Audit();
+    private final BankStatementFile statement;
+    private final BalanceAuditor audit = new BalanceAuditor();
 
     /** Creates a client. {@code statement} is the file to which the hosts publish the bookings. */
     public Ledger(HostClient client, Path statement) {
         this.client = client;
-        this.statement = new Statement(statement);
+        this.statement = new BankStatementFile(statement);
         accounts = Entities.of(client, Account.TYPE);
     }
 
@@ -47,7 +47,7 @@ public final class Ledger {
     public void open() throws InterruptedException, ExecutionException {
         CompletableFuture.allOf(Stream.concat(
                                 Stream.of(open(Account.FEES, 0)),
-                                Audit.CUSTOMERS.stream().map(name -> open(name, Audit.OPENING_CENTS)))
+                                BalanceAuditor.CUSTOMERS.stream().map(name -> open(name, BalanceAuditor.OPENING_CENTS)))
                         .toArray(CompletableFuture<?>[]::new))
                 .get();
     }
@@ -77,7 +77,7 @@ public final class Ledger {
     @SuppressWarnings("NullAway") // The null duration is deliberate.
     public String sendBrokenHold() throws IOException, InterruptedException, ExecutionException {
         try {
-            accounts.of(Audit.CUSTOMERS.get(0))
+            accounts.of(BalanceAuditor.CUSTOMERS.get(0))
                     .call(new Account.Hold(1, null), Once.key("broken"))
                     .get();
         } catch (ExecutionException e) {

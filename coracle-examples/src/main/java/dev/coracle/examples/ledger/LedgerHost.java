@@ -37,7 +37,7 @@ public final class LedgerHost {
     public static RaftHostBuilder declare(
             RaftHostBuilder host, UnaryOperator<GroupType<?, ?, ?>> settings, Path statement) {
         return host.shards(Account.TYPE.name(), settings.apply(Account.TYPE.groupType()), SHARDS)
-                .publisher(Account.BOOKED, Publisher.blocking(new Statement(statement)::append));
+                .publisher(Account.BOOKED, Publisher.blocking(new BankStatementFile(statement)::append));
     }
 
     /** Runs a host. The arguments are the data directory, this host's address, and the addresses of all three hosts. */

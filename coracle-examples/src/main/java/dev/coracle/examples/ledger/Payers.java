@@ -35,13 +35,13 @@ public final class Payers {
     private record Answered(String from, Request request, Once key, Object answer) {}
 
     private final Entities<Account> accounts;
-    private final Audit audit;
+    private final BalanceAuditor audit;
     private final Semaphore answered = new Semaphore(0);
     private final List<CompletableFuture<Void>> threads = new ArrayList<>();
     private volatile boolean stopped;
     private volatile Duration pause = Duration.ZERO;
 
-    Payers(Entities<Account> accounts, Audit audit, int count) {
+    Payers(Entities<Account> accounts, BalanceAuditor audit, int count) {
         this.accounts = accounts;
         this.audit = audit;
         for (int i = 0; i < count; i++) {
@@ -78,8 +78,8 @@ public final class Payers {
      */
     private Answered pay() {
         ThreadLocalRandom random = ThreadLocalRandom.current();
-        String from = random.nextInt(20) == 0 ? Account.FEES : any(Audit.CUSTOMERS);
-        String to = random.nextInt(20) == 0 ? "nobody" : any(Audit.CUSTOMERS);
+        String from = random.nextInt(20) == 0 ? Account.FEES : any(BalanceAuditor.CUSTOMERS);
+        String to = random.nextInt(20) == 0 ? "nobody" : any(BalanceAuditor.CUSTOMERS);
         long cents = random.nextLong(1, 500);
         Request request = random.nextInt(5) == 0 ? new Hold(cents, Duration.ofMillis(500)) : new Transfer(to, cents);
         Once key = Once.key(UUID.randomUUID().toString());

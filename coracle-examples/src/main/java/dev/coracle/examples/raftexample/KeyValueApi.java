@@ -2,8 +2,8 @@ package dev.coracle.examples.raftexample;
 
 import dev.coracle.metrics.OriginGuard;
 import dev.coracle.node.Failure;
+import dev.coracle.node.transport.FileDescriptorCounter;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.node.transport.OpenFiles;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.ConfChangeType;
 import dev.coracle.raft.RawNode;
@@ -84,7 +84,7 @@ final class KeyValueApi implements AutoCloseable {
         this.options = options;
         // Use at most a quarter of the free file descriptors. The Raft port may use half of them, and the log needs
         // some too.
-        int maxConnections = Math.min(MOST_CONNECTIONS, OpenFiles.free() / 4);
+        int maxConnections = Math.min(MOST_CONNECTIONS, FileDescriptorCounter.free() / 4);
         var bound = new ServerBootstrap()
                 .group(threads)
                 .channel(NioServerSocketChannel.class)
@@ -199,7 +199,7 @@ final class KeyValueApi implements AutoCloseable {
     }
 
     private CompletableFuture<FullHttpResponse> put(byte[] key, byte[] value) {
-        if (!options.unchecked && !(GoJson.isUtf8(key) && GoJson.isUtf8(value))) {
+        if (!options.unchecked && !(GoCompatibleJsonWriter.isUtf8(key) && GoCompatibleJsonWriter.isUtf8(value))) {
             return refused("key and value must be UTF-8, which is all that a snapshot holds; see --unchecked");
         }
         return acknowledged(node.put(Bytes.of(key), Bytes.of(value)));
@@ -232,7 +232,7 @@ final class KeyValueApi implements AutoCloseable {
 
     /** Parses the member ID in a request target. Returns null if it is not a number, or is a reserved ID. */
     private static @Nullable Long member(String target) {
-        Long id = GoNumbers.parse(target.substring(Math.min(1, target.length())));
+        Long id = GoCompatibleNumberParser.parse(target.substring(Math.min(1, target.length())));
         return id == null || id == RawNode.NONE || id == RawNode.APPEND_THREAD || id == RawNode.APPLY_THREAD
                 ? null
                 : id;

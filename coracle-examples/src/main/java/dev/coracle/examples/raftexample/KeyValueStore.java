@@ -86,7 +86,7 @@ final class KeyValueStore implements StateMachine {
         return new PinnedSnapshot() {
             @Override
             public void writeTo(OutputStream out) throws IOException {
-                GoJson.write(pinned, out);
+                GoCompatibleJsonWriter.write(pinned, out);
             }
 
             @Override

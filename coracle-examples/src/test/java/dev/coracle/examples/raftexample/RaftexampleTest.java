@@ -430,7 +430,7 @@ class RaftexampleTest {
     @Test
     void jsonIsGosOwn() throws Exception {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        GoJson.write(
+        GoCompatibleJsonWriter.write(
                 Map.of(
                         text("b"), text("<&>\"\\\n\r\t\b\f\u007f"),
                         text("a"), text("\u2028\u2029\u202a\ufffd\ud55c\ud83d\ude00"),
@@ -441,7 +441,7 @@ class RaftexampleTest {
                         + "\"b\":\"\\u003c\\u0026\\u003e\\\"\\\\\\n\\r\\t\\u0008\\u000c\u007f\","
                         + "\"c\":\"" + "\\ufffd".repeat(6) + "x" + "\\ufffd".repeat(2) + "\"}");
         ByteArrayOutputStream empty = new ByteArrayOutputStream();
-        GoJson.write(Map.of(), empty);
+        GoCompatibleJsonWriter.write(Map.of(), empty);
         assertThat(empty.toString(StandardCharsets.UTF_8)).isEqualTo("{}");
     }
 
@@ -489,6 +489,6 @@ class RaftexampleTest {
                 "18446744073709551616, none"
             })
     void numbersAreGos(String text, Long expected) {
-        assertThat(GoNumbers.parse(text)).isEqualTo(expected);
+        assertThat(GoCompatibleNumberParser.parse(text)).isEqualTo(expected);
     }
 }

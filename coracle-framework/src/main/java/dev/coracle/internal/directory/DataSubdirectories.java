@@ -6,7 +6,7 @@ import dev.coracle.internal.checkpoint.StateMachineWorkingDirectory;
 import dev.coracle.node.Directories;
 import dev.coracle.node.Disk;
 import dev.coracle.node.StorageException;
-import dev.coracle.wal.shared.HostLayout;
+import dev.coracle.wal.shared.HostDirectoryLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -112,7 +112,7 @@ final class DataSubdirectories {
      * journal directory count, because the log's other subdirectories can remain after the journal is gone.
      */
     boolean holdsLog() throws StorageException {
-        return holdsFiles(isHost ? new HostLayout(path).journal() : path.resolve(logName));
+        return holdsFiles(isHost ? new HostDirectoryLayout(path).journal() : path.resolve(logName));
     }
 
     boolean holdsAnyLog() throws StorageException {
@@ -213,7 +213,7 @@ final class DataSubdirectories {
      * subdirectory that holds the host's groups.
      */
     private List<String> withHostParts(String... names) {
-        return Stream.concat(isHost ? Stream.of(HostLayout.GROUPS) : Stream.empty(), Stream.of(names))
+        return Stream.concat(isHost ? Stream.of(HostDirectoryLayout.GROUPS) : Stream.empty(), Stream.of(names))
                 .toList();
     }
 }

@@ -18,10 +18,10 @@ import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
 import dev.coracle.wal.FileSnapshotStore;
-import dev.coracle.wal.shared.HostContents;
-import dev.coracle.wal.shared.HostLayout;
+import dev.coracle.wal.shared.HostDirectoryLayout;
 import dev.coracle.wal.shared.HostStorage;
-import dev.coracle.wal.shared.LogContents;
+import dev.coracle.wal.shared.ReadOnlyGroupLog;
+import dev.coracle.wal.shared.ReadOnlySharedLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -35,12 +35,12 @@ import java.util.List;
 public final class HostDirectoryReader {
     private final Path directory;
     private final ClusterIdentityFile file;
-    private final HostContents contents;
-    private final LogContents root;
+    private final ReadOnlySharedLog contents;
+    private final ReadOnlyGroupLog root;
     private final GroupCatalogue catalogue = new GroupCatalogue();
     private CompatibilityVersion required;
 
-    private HostDirectoryReader(Path directory, ClusterIdentityFile file, HostContents contents)
+    private HostDirectoryReader(Path directory, ClusterIdentityFile file, ReadOnlySharedLog contents)
             throws StorageException {
         this.directory = directory;
         this.file = file;
@@ -59,7 +59,7 @@ public final class HostDirectoryReader {
         if (file == null) {
             throw new StorageException(directory + " holds no host: there is no file " + ClusterIdentityFile.NAME);
         }
-        HostDirectoryReader host = new HostDirectoryReader(directory, file, HostContents.read(disk, directory));
+        HostDirectoryReader host = new HostDirectoryReader(directory, file, ReadOnlySharedLog.read(disk, directory));
         try {
             host.replay(disk);
         } catch (IOException e) {
@@ -116,7 +116,7 @@ public final class HostDirectoryReader {
         return contents.notes();
     }
 
-    public LogContents root() {
+    public ReadOnlyGroupLog root() {
         return root;
     }
 
@@ -159,7 +159,7 @@ public final class HostDirectoryReader {
     }
 
     public Path directoryOf(String group) {
-        return new HostLayout(directory).group(replica(group).key());
+        return new HostDirectoryLayout(directory).group(replica(group).key());
     }
 
     /**
@@ -167,7 +167,7 @@ public final class HostDirectoryReader {
      *
      * @throws StorageException if the log's files are missing or corrupt
      */
-    public LogContents log(String group) throws StorageException {
+    public ReadOnlyGroupLog log(String group) throws StorageException {
         try {
             return contents.log(replica(group).key());
         } catch (StorageException e) {
@@ -179,7 +179,7 @@ public final class HostDirectoryReader {
     public String describe(String group) {
         String text = "type " + row(group).traits().type() + ", in " + directory.relativize(directoryOf(group));
         try {
-            LogContents log = contents.log(replica(group).key());
+            ReadOnlyGroupLog log = contents.log(replica(group).key());
             return text + ", term " + log.hardState().term() + ", snapshot "
                     + log.snapshot().index() + ", commit " + log.hardState().commit() + ", last index "
                     + log.lastIndex();

@@ -12,7 +12,7 @@ import dev.coracle.raft.RaftConfig;
 import dev.coracle.raft.RawNode;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
-import dev.coracle.wal.shared.LogContents;
+import dev.coracle.wal.shared.ReadOnlyGroupLog;
 import java.io.IOException;
 import java.util.function.Consumer;
 
@@ -58,7 +58,7 @@ public final class MembershipLogReplayer {
      * @param codec the encoding of configuration changes
      */
     public static ConfState at(
-            LogContents contents, ConfState initial, ConfChangeCodec codec, Consumer<String> warnings)
+            ReadOnlyGroupLog contents, ConfState initial, ConfChangeCodec codec, Consumer<String> warnings)
             throws StorageException, IOException {
         MembershipLogReplayer members = new MembershipLogReplayer(contents.snapshot(), initial, codec, warnings);
         contents.entries()

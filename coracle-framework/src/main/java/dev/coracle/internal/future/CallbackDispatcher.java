@@ -2,7 +2,7 @@ package dev.coracle.internal.future;
 
 import dev.coracle.World;
 import dev.coracle.internal.application.ApplicationCodeInvoker;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  * free to block, reject tasks, or run them inline.
  *
  * <p>A callback may wait for another promise of the same batch. To prevent a deadlock, a second thread takes over the
- * rest of the batch. It starts immediately or, within a {@link Burst}, after a short delay.
+ * rest of the batch. It starts immediately or, within a {@link FlushBatcher}, after a short delay.
  */
 public final class CallbackDispatcher implements Executor {
     /**
-     * The minimum number of completed promises for which the callbacks are run in a {@link Burst}. A burst collects the
+     * The minimum number of completed promises for which the callbacks are run in a {@link FlushBatcher}. A burst collects the
      * work that the callbacks submit, and submits it as one batch. With fewer promises, the burst's timer would cause
      * more thread wake-ups than the batching saves.
      */
@@ -37,7 +37,7 @@ public final class CallbackDispatcher implements Executor {
     private final Executor worldExecutor;
     private final @Nullable Executor application;
     private final Runnable drain = this::drain;
-    private final Burst.Flush startDrain = this::startDrain;
+    private final FlushBatcher.Flush startDrain = this::startDrain;
 
     /** The top of the linked stack of pending promises, or null if the stack is empty. */
     private final AtomicReference<@Nullable RequestPromise<?>> newest = new AtomicReference<>();
@@ -123,7 +123,7 @@ public final class CallbackDispatcher implements Executor {
      * about to wait.
      */
     void beforeWait(CompletableFuture<?> future) {
-        Burst.flushNow();
+        FlushBatcher.flushNow();
         threads.beforeWait(future);
     }
 
@@ -136,7 +136,7 @@ public final class CallbackDispatcher implements Executor {
             previous = newest.get();
             promise.previous = previous;
         } while (!newest.compareAndSet(previous, promise));
-        if ((previous == null || stranded) && !Burst.defer(startDrain)) {
+        if ((previous == null || stranded) && !FlushBatcher.defer(startDrain)) {
             startDrain();
         }
     }
@@ -193,16 +193,16 @@ public final class CallbackDispatcher implements Executor {
             promise = previous;
         }
         Collections.reverse(batch);
-        Burst.run(batch.size() < LARGE_BATCH ? 1 : batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
+        FlushBatcher.run(batch.size() < LARGE_BATCH ? 1 : batch.size(), () -> deliverBatch(batch, new AtomicInteger()));
     }
 
     private void deliverBatch(List<RequestPromise<?>> batch, AtomicInteger next) {
-        Burst.Flush share = () -> {
+        FlushBatcher.Flush share = () -> {
             if (next.get() < batch.size()) {
                 start(() -> deliverBatch(batch, next));
             }
         };
-        if (next.get() < batch.size() - 1 && !Burst.defer(share)) {
+        if (next.get() < batch.size() - 1 && !FlushBatcher.defer(share)) {
             share.flush();
         }
         for (int i = next.getAndIncrement(); i < batch.size(); i = next.getAndIncrement()) {

@@ -1,6 +1,6 @@
 package dev.coracle.internal.future;
 
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;
@@ -114,7 +114,7 @@ public class RequestPromise<T extends @Nullable Object> extends CallbackDispatch
             latch.countDown();
         }
         Thread first = waiter;
-        if (first != null && !Burst.defer(() -> LockSupport.unpark(first))) {
+        if (first != null && !FlushBatcher.defer(() -> LockSupport.unpark(first))) {
             LockSupport.unpark(first);
         }
         return first != null;

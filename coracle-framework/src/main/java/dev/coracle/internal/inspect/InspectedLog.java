@@ -11,7 +11,7 @@ import dev.coracle.internal.state.LogFormat;
 import dev.coracle.node.StorageException;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfState;
-import dev.coracle.wal.shared.LogContents;
+import dev.coracle.wal.shared.ReadOnlyGroupLog;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param group the name of the hosted group, or null if the log is not that of a hosted group
  */
 public record InspectedLog(
-        LogContents log,
+        ReadOnlyGroupLog log,
         @Nullable ClusterIdentityFile file,
         String kind,
         @Nullable HostDirectoryReader host,

@@ -8,8 +8,8 @@ import dev.coracle.node.StorageException;
 import dev.coracle.wal.WalContents;
 import dev.coracle.wal.WalLocation;
 import dev.coracle.wal.WalVerdict;
-import dev.coracle.wal.shared.HostContents;
-import dev.coracle.wal.shared.LogContents;
+import dev.coracle.wal.shared.ReadOnlyGroupLog;
+import dev.coracle.wal.shared.ReadOnlySharedLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -33,7 +33,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
      */
     public int read(Path directory, Consumer<String> notes, Action action) {
         try {
-            if (HostContents.isIn(disk, directory)) {
+            if (ReadOnlySharedLog.isIn(disk, directory)) {
                 return readHost(directory, notes, action);
             }
             if (group != null) {
@@ -51,7 +51,7 @@ public record LogFinder(Disk disk, @Nullable String group) {
                 contents.notes().forEach(notes);
                 ClusterIdentityFile file = ownFile(location.get(), notes);
                 action.on(new InspectedLog(
-                        LogContents.of(location.get(), contents),
+                        ReadOnlyGroupLog.of(location.get(), contents),
                         file,
                         file == null ? ApplicationKindCompatibility.NONE : file.kind(),
                         null,

@@ -16,7 +16,7 @@ import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.wal.FileSnapshotStore;
-import dev.coracle.wal.shared.LogContents;
+import dev.coracle.wal.shared.ReadOnlyGroupLog;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -62,7 +62,7 @@ public final class MetadataPrinter {
 
     public static String text(InspectedLog found, Head head, boolean raw, Consumer<String> notes)
             throws StorageException, IOException {
-        LogContents contents = found.log();
+        ReadOnlyGroupLog contents = found.log();
         ClusterIdentityFile file = found.file();
         HostDirectoryReader host = found.host();
         String group = found.group();
@@ -120,7 +120,7 @@ public final class MetadataPrinter {
 
     public static String json(InspectedLog found, Head head, Consumer<String> notes)
             throws StorageException, IOException {
-        LogContents contents = found.log();
+        ReadOnlyGroupLog contents = found.log();
         ClusterIdentityFile file = found.file();
         HostDirectoryReader host = found.host();
         HardState state = contents.hardState();

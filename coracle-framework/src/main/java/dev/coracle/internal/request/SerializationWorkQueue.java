@@ -1,6 +1,6 @@
 package dev.coracle.internal.request;
 
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -44,7 +44,7 @@ public final class SerializationWorkQueue {
     private final Queue<Task> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean draining = new AtomicBoolean();
     private final AtomicBoolean watched = new AtomicBoolean();
-    private final Burst.Flush start = this::start;
+    private final FlushBatcher.Flush start = this::start;
 
     /** The task that is currently running, or null. */
     private volatile @Nullable Task running;
@@ -57,7 +57,7 @@ public final class SerializationWorkQueue {
     public void add(Task task) {
         tasks.add(task);
         watch();
-        if (!draining.get() && !Burst.defer(start)) {
+        if (!draining.get() && !FlushBatcher.defer(start)) {
             start();
         }
     }
@@ -76,7 +76,7 @@ public final class SerializationWorkQueue {
 
     private void drain() {
         try {
-            Burst.run(TASKS_PER_TURN, this::runTasks);
+            FlushBatcher.run(TASKS_PER_TURN, this::runTasks);
         } finally {
             running = null;
             draining.set(false);

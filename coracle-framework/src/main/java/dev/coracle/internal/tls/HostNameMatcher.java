@@ -1,6 +1,6 @@
 package dev.coracle.internal.tls;
 
-import dev.coracle.node.transport.CertificateHosts;
+import dev.coracle.node.transport.CertificateHostVerifier;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
@@ -21,7 +21,7 @@ final class HostNameMatcher {
      * (RFC 6125 §6.4.3).
      */
     static boolean matches(String name, String host) {
-        return isAddress(host) ? canonical(name).equals(canonical(host)) : CertificateHosts.matches(name, host);
+        return isAddress(host) ? canonical(name).equals(canonical(host)) : CertificateHostVerifier.matches(name, host);
     }
 
     /** Returns the canonical form of an IPv6 address, without its zone. Any other string is returned unchanged. */
@@ -41,6 +41,6 @@ final class HostNameMatcher {
     static boolean serves(X509Certificate certificate, String host) {
         return isAddress(host)
                 ? CertificateRoles.of(certificate).hosts().stream().anyMatch(name -> matches(name, host))
-                : CertificateHosts.serves(certificate, host);
+                : CertificateHostVerifier.serves(certificate, host);
     }
 }

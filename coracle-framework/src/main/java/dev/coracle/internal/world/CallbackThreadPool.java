@@ -1,7 +1,7 @@
 package dev.coracle.internal.world;
 
 import dev.coracle.World;
-import dev.coracle.node.transport.DaemonThreads;
+import dev.coracle.node.transport.DaemonThreadFactory;
 import java.util.ArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
@@ -74,7 +74,7 @@ final class CallbackThreadPool implements Executor {
                     done.release();
                 }
             };
-            DaemonThreads.shared(name + "-starter").newThread(create).start();
+            DaemonThreadFactory.shared(name + "-starter").newThread(create).start();
             done.acquireUninterruptibly();
             return created.get();
         }
@@ -97,7 +97,7 @@ final class CallbackThreadPool implements Executor {
                 10,
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
-                DaemonThreads.shared(name + "-spare"));
+                DaemonThreadFactory.shared(name + "-spare"));
     }
 
     @Override

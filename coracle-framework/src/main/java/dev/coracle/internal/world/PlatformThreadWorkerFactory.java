@@ -6,7 +6,7 @@ import dev.coracle.node.AgentRunner;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
-import dev.coracle.node.transport.DaemonThreads;
+import dev.coracle.node.transport.DaemonThreadFactory;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -37,7 +37,12 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
 
     /** The threads of task handlers. The number of threads is limited by the callers, for each type of task. */
     private static final Executor TASK_HANDLERS = new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), DaemonThreads.shared("coracle-task"));
+            0,
+            Integer.MAX_VALUE,
+            10,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            DaemonThreadFactory.shared("coracle-task"));
 
     private final @Nullable ClassLoader loader;
     private final Executor dependents;
@@ -73,7 +78,7 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
      */
     public static World.Worker sharedWorker(String name) {
         return new DedicatedThreadWorker(
-                DaemonThreads.shared(name), TimeUnit.SECONDS.toNanos(1), DedicatedThreadWorker.logging(name));
+                DaemonThreadFactory.shared(name), TimeUnit.SECONDS.toNanos(1), DedicatedThreadWorker.logging(name));
     }
 
     @Override
@@ -157,7 +162,7 @@ public final class PlatformThreadWorkerFactory implements World.Threads {
                 1,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
-                DaemonThreads.shared("coracle-publisher-" + topic));
+                DaemonThreadFactory.shared("coracle-publisher-" + topic));
         pool.allowCoreThreadTimeOut(true);
         return withLoader(pool, loader);
     }

@@ -3,7 +3,7 @@ package dev.coracle.internal.world;
 import dev.coracle.World;
 import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
-import dev.coracle.node.host.HostPools;
+import dev.coracle.node.host.SharedThreadPools;
 import java.util.function.Consumer;
 
 /** A worker that has no thread of its own. It runs its tasks one at a time on one of the host's shared thread pools. */
@@ -24,7 +24,11 @@ final class PooledWorker implements World.Worker, Agent {
     }
 
     static World.Worker start(
-            HostPools pools, HostPools.Kind kind, String name, Clock clock, Consumer<Throwable> onError) {
+            SharedThreadPools pools,
+            SharedThreadPools.Kind kind,
+            String name,
+            Clock clock,
+            Consumer<Throwable> onError) {
         PooledWorker worker = new PooledWorker(name, clock, onError);
         worker.leavePool = pools.add(kind, worker, onError);
         return worker;

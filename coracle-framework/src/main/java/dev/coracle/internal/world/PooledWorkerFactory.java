@@ -6,9 +6,9 @@ import dev.coracle.node.Clock;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
-import dev.coracle.node.host.HostPools;
-import dev.coracle.node.host.HostPools.Kind;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.host.SharedThreadPools;
+import dev.coracle.node.host.SharedThreadPools.Kind;
+import dev.coracle.node.transport.FlushBatcher;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Provides a host's groups with workers that run on the host's shared thread pools, {@link HostPools}. */
+/** Provides a host's groups with workers that run on the host's shared thread pools, {@link SharedThreadPools}. */
 final class PooledWorkerFactory implements World.Pools {
     /**
      * How long the shutdown of a replica may wait for a thread of the shared pool. After this time it runs on a new,
@@ -32,13 +32,13 @@ final class PooledWorkerFactory implements World.Pools {
 
     private final PlatformThreadWorkerFactory unshared;
     private final Clock clock;
-    private final HostPools pools;
+    private final SharedThreadPools pools;
     private final Map<String, Executor> publishersByTopic = new ConcurrentHashMap<>();
 
     PooledWorkerFactory(PlatformThreadWorkerFactory unshared, String name, Clock clock, Consumer<Throwable> onError) {
         this.unshared = unshared;
         this.clock = clock;
-        this.pools = new HostPools(name, clock, onError);
+        this.pools = new SharedThreadPools(name, clock, onError);
     }
 
     @Override
@@ -47,7 +47,7 @@ final class PooledWorkerFactory implements World.Pools {
                 group,
                 reserved,
                 World.Purpose.BLOCKING,
-                task -> pools.execute(Kind.CALLBACK, () -> Burst.run(2, task)),
+                task -> pools.execute(Kind.CALLBACK, () -> FlushBatcher.run(2, task)),
                 task -> pools.execute(reserved ? Kind.CODEC : Kind.APPLY, task));
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.Codec;
 import dev.coracle.DiskStateMachine;
 import dev.coracle.Raft;
-import dev.coracle.testsupport.WindowsRules;
+import dev.coracle.testsupport.WindowsFileSystemExtension;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Checkpoints under the rules of Windows, where nothing tells a link from a copy. */
-@ExtendWith(WindowsRules.class)
+@ExtendWith(WindowsFileSystemExtension.class)
 @Tag("slow")
 class WindowsCheckpointsTest extends CheckpointSnapshotStoreTest {
     /** Appends to one open file, which it links although it changes. */

@@ -13,7 +13,7 @@ import dev.coracle.node.Reply;
 import dev.coracle.node.StateMachine;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.Transport;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.SnapshotMetadata;
@@ -122,7 +122,7 @@ final class PooledHosts implements AutoCloseable {
             if (!frame.isEmpty()) {
                 List<Runnable> sent = frame;
                 frame = new ArrayList<>();
-                network.execute(() -> Burst.run(sent.size(), () -> sent.forEach(Runnable::run)));
+                network.execute(() -> FlushBatcher.run(sent.size(), () -> sent.forEach(Runnable::run)));
             }
         }
     }

@@ -64,7 +64,7 @@ public final class ConnectionLimit implements AutoCloseable {
      * even if more file descriptors are free.
      */
     public ConnectionLimit(int maxConnections) {
-        this(maxConnections, OpenFiles::free, OPEN_PORTS);
+        this(maxConnections, FileDescriptorCounter::free, OPEN_PORTS);
     }
 
     ConnectionLimit(int maxConnections, IntSupplier freeFiles, AtomicInteger openPorts) {

@@ -1,8 +1,8 @@
 package dev.coracle.node.transport;
 
-import static dev.coracle.node.transport.Checks.positive;
-import static dev.coracle.node.transport.Checks.present;
-import static dev.coracle.node.transport.Checks.require;
+import static dev.coracle.node.transport.TransportSettingsValidator.positive;
+import static dev.coracle.node.transport.TransportSettingsValidator.present;
+import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
 import dev.coracle.node.SnapshotStore;
 import java.time.Duration;

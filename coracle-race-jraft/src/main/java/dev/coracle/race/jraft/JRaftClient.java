@@ -8,8 +8,8 @@ import com.alipay.sofa.jraft.rpc.RaftRpcFactory;
 import com.alipay.sofa.jraft.rpc.RpcClient;
 import com.alipay.sofa.jraft.rpc.RpcRequests.ErrorResponse;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
-import dev.coracle.race.Site;
-import dev.coracle.race.Target;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkTarget;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  * A client that uses SOFAJRaft's RPC client. That library does not find the leader, so this class tries the next node
  * after a failure.
  */
-public final class JRaftClient implements Target {
+public final class JRaftClient implements BenchmarkTarget {
     private final RpcOptions options = new RpcOptions();
     private final RpcClient client;
     private final List<PeerId> peers;
     private final AtomicInteger leader = new AtomicInteger();
 
     /** Opens the client. */
-    public JRaftClient(Site site) {
+    public JRaftClient(BenchmarkClusterConfig site) {
         CommandSerializer.register();
         peers = JRaftNode.peers(site);
         RaftRpcFactory factory = RpcFactoryHelper.rpcFactory();

@@ -6,10 +6,10 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.option.RaftOptions;
-import dev.coracle.race.Node;
-import dev.coracle.race.Place;
-import dev.coracle.race.Site;
-import dev.coracle.race.Timeouts;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkNode;
+import dev.coracle.race.BenchmarkNodeConfig;
+import dev.coracle.race.ClusterTimeoutSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -19,33 +19,33 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** SOFAJRaft with its default log storage, RocksDB, and its default options. */
-public final class JRaftNode implements Node {
+public final class JRaftNode implements BenchmarkNode {
     private static final String GROUP = "race";
     private static final int POLL_MILLIS = 10;
 
     private final com.alipay.sofa.jraft.Node node;
 
     /** Starts the node. */
-    public JRaftNode(Place place) throws InterruptedException {
+    public JRaftNode(BenchmarkNodeConfig place) throws InterruptedException {
         List<PeerId> peers = peers(place.site());
         RaftGroupService service =
                 new RaftGroupService(GROUP, peers.get(place.number()), options(peers, place.folder()));
         node = service.start();
         service.getRpcServer().registerProcessor(new CommandProcessor(node));
-        if (place.site().timeouts() == Timeouts.LONG) {
+        if (place.site().timeouts() == ClusterTimeoutSettings.LONG) {
             // Set the long election timeout only after a leader has been elected. If it were set from the start, the
             // first election would be delayed by that timeout too.
             while (node.getLeaderId() == null) {
                 Thread.sleep(POLL_MILLIS);
             }
-            node.resetElectionTimeoutMs((int) Timeouts.PAUSE.toMillis());
+            node.resetElectionTimeoutMs((int) ClusterTimeoutSettings.PAUSE.toMillis());
         }
     }
 
     /** Returns the addresses of all nodes, ordered by node number. */
-    static List<PeerId> peers(Site site) {
+    static List<PeerId> peers(BenchmarkClusterConfig site) {
         return IntStream.range(0, COUNT)
-                .mapToObj(node -> new PeerId(Site.HOST, site.port(node)))
+                .mapToObj(node -> new PeerId(BenchmarkClusterConfig.HOST, site.port(node)))
                 .toList();
     }
 
@@ -57,9 +57,9 @@ public final class JRaftNode implements Node {
         NodeOptions options = new NodeOptions();
         options.setRaftOptions(raft);
         // This timeout is equal to JRaft's default.
-        options.setElectionTimeoutMs((int) Timeouts.ELECTION.toMillis());
+        options.setElectionTimeoutMs((int) ClusterTimeoutSettings.ELECTION.toMillis());
         options.setInitialConf(new Configuration(peers));
-        options.setFsm(new CountingMachine());
+        options.setFsm(new JRaftCountingStateMachine());
         options.setLogUri(folder.resolve("log").toString());
         options.setRaftMetaUri(folder.resolve("meta").toString());
         options.setSnapshotUri(folder.resolve("snapshots").toString());

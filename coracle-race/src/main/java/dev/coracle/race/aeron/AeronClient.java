@@ -1,8 +1,8 @@
 package dev.coracle.race.aeron;
 
-import dev.coracle.race.Node;
-import dev.coracle.race.Site;
-import dev.coracle.race.Target;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkNode;
+import dev.coracle.race.BenchmarkTarget;
 import io.aeron.cluster.client.AeronCluster;
 import io.aeron.driver.MediaDriver;
 import io.aeron.logbuffer.Header;
@@ -24,7 +24,7 @@ import org.agrona.concurrent.IdleStrategy;
  * while it waits for a future, and futures complete only then. A separate polling thread would take CPU time from Aeron
  * on a small machine.
  */
-public final class AeronClient implements Target {
+public final class AeronClient implements BenchmarkTarget {
     private static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -38,17 +38,17 @@ public final class AeronClient implements Target {
     private long nextNumber;
 
     /** Connects to the leader. */
-    public AeronClient(Site site) {
+    public AeronClient(BenchmarkClusterConfig site) {
         AeronSettings.setTimeouts(site);
         idle = AeronSettings.idleStrategy(site);
         MediaDriver driver = MediaDriver.launch(AeronSettings.driver(site, "client"));
         cluster = AeronCluster.connect(new AeronCluster.Context()
                 .aeronDirectoryName(driver.aeronDirectoryName())
                 .ingressChannel(AeronSettings.INGRESS_CHANNEL)
-                .ingressEndpoints(IntStream.range(0, Node.COUNT)
+                .ingressEndpoints(IntStream.range(0, BenchmarkNode.COUNT)
                         .mapToObj(node -> node + "=" + site.address(node))
                         .collect(Collectors.joining(",")))
-                .egressChannel("aeron:udp?endpoint=" + Site.HOST + ":0")
+                .egressChannel("aeron:udp?endpoint=" + BenchmarkClusterConfig.HOST + ":0")
                 .egressListener(this::onAnswer)
                 .messageTimeoutNs(CONNECT_NANOS));
     }

@@ -1,8 +1,8 @@
 package dev.coracle.race.aeron;
 
-import dev.coracle.race.Node;
-import dev.coracle.race.Place;
-import dev.coracle.race.Site;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkNode;
+import dev.coracle.race.BenchmarkNodeConfig;
 import io.aeron.archive.Archive;
 import io.aeron.archive.ArchiveThreadingMode;
 import io.aeron.cluster.ClusteredMediaDriver;
@@ -16,7 +16,7 @@ import java.util.StringJoiner;
  * An Aeron Cluster node with the minimum number of threads: media driver, archive, consensus module and service. It
  * accepts commands only from an {@link AeronClient}.
  */
-public final class AeronNode implements Node {
+public final class AeronNode implements BenchmarkNode {
     /**
      * The value of Aeron's file sync level that makes the archive sync each write's data before reporting it as
      * recorded. With Aeron's default level, the archive never syncs.
@@ -29,13 +29,13 @@ public final class AeronNode implements Node {
      */
     private static final int ARCHIVE_ADDRESS = 4;
 
-    private static final String ANY_PORT = "aeron:udp?endpoint=" + Site.HOST + ":0";
+    private static final String ANY_PORT = "aeron:udp?endpoint=" + BenchmarkClusterConfig.HOST + ":0";
 
     private final CountingService service = new CountingService();
 
     /** Starts the node. */
-    public AeronNode(Place place) {
-        Site site = place.site();
+    public AeronNode(BenchmarkNodeConfig place) {
+        BenchmarkClusterConfig site = place.site();
         AeronSettings.setTimeouts(site);
         MediaDriver.Context driver = AeronSettings.driver(site, "node-" + place.number());
         File clusterFolder = place.folder().resolve("cluster").toFile();
@@ -48,7 +48,7 @@ public final class AeronNode implements Node {
                 .clusteredService(service));
     }
 
-    private static Archive.Context archive(Place place) {
+    private static Archive.Context archive(BenchmarkNodeConfig place) {
         return new Archive.Context()
                 .archiveDir(place.folder().resolve("archive").toFile())
                 .controlChannel("aeron:udp?endpoint=" + place.site().address(place.number(), ARCHIVE_ADDRESS))
@@ -59,7 +59,7 @@ public final class AeronNode implements Node {
                 .catalogFileSyncLevel(SYNC_DATA);
     }
 
-    private static ConsensusModule.Context consensus(Place place) {
+    private static ConsensusModule.Context consensus(BenchmarkNodeConfig place) {
         return new ConsensusModule.Context()
                 .clusterMemberId(place.number())
                 .clusterMembers(members(place.site()))
@@ -72,7 +72,7 @@ public final class AeronNode implements Node {
     }
 
     /** Returns Aeron's member list, with each node's number and addresses. */
-    private static String members(Site site) {
+    private static String members(BenchmarkClusterConfig site) {
         StringJoiner members = new StringJoiner("|");
         for (int node = 0; node < COUNT; node++) {
             StringJoiner member = new StringJoiner(",").add(String.valueOf(node));

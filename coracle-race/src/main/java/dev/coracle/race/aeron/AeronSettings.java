@@ -1,7 +1,7 @@
 package dev.coracle.race.aeron;
 
-import dev.coracle.race.Site;
-import dev.coracle.race.Timeouts;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.ClusterTimeoutSettings;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.MinMulticastFlowControlSupplier;
 import io.aeron.driver.ThreadingMode;
@@ -39,18 +39,18 @@ final class AeronSettings {
     private AeronSettings() {}
 
     /** Sets Aeron's timeouts for this process. Must be called before any Aeron component is created. */
-    static void setTimeouts(Site site) {
+    static void setTimeouts(BenchmarkClusterConfig site) {
         // Use a long session timeout, because the client sends no keepalives between measurements.
-        set("aeron.cluster.session.timeout", Timeouts.PAUSE.toNanos());
-        if (site.timeouts() == Timeouts.EQUAL) {
+        set("aeron.cluster.session.timeout", ClusterTimeoutSettings.PAUSE.toNanos());
+        if (site.timeouts() == ClusterTimeoutSettings.EQUAL) {
             // The heartbeat timeout is how long a follower waits for its leader (10 s by default). The election timeout
             // limits the duration of an election.
-            set("aeron.cluster.leader.heartbeat.timeout", Timeouts.ELECTION.toNanos());
-            set("aeron.cluster.election.timeout", Timeouts.ELECTION.toNanos());
-        } else if (site.timeouts() == Timeouts.LONG) {
-            LIVENESS.forEach(property -> set(property, Timeouts.PAUSE.toNanos()));
-            BEYOND_LIVENESS.forEach(property -> set(property, 2 * Timeouts.PAUSE.toNanos()));
-            set("aeron.driver.timeout", Timeouts.PAUSE.toMillis());
+            set("aeron.cluster.leader.heartbeat.timeout", ClusterTimeoutSettings.ELECTION.toNanos());
+            set("aeron.cluster.election.timeout", ClusterTimeoutSettings.ELECTION.toNanos());
+        } else if (site.timeouts() == ClusterTimeoutSettings.LONG) {
+            LIVENESS.forEach(property -> set(property, ClusterTimeoutSettings.PAUSE.toNanos()));
+            BEYOND_LIVENESS.forEach(property -> set(property, 2 * ClusterTimeoutSettings.PAUSE.toNanos()));
+            set("aeron.driver.timeout", ClusterTimeoutSettings.PAUSE.toMillis());
         }
     }
 
@@ -62,7 +62,7 @@ final class AeronSettings {
      * Returns the settings for a single-threaded media driver, whose buffers are in the in-memory directory
      * {@code name}.
      */
-    static MediaDriver.Context driver(Site site, String name) {
+    static MediaDriver.Context driver(BenchmarkClusterConfig site, String name) {
         return new MediaDriver.Context()
                 .aeronDirectoryName(site.memory().resolve(name).toString())
                 .threadingMode(ThreadingMode.SHARED)
@@ -73,7 +73,7 @@ final class AeronSettings {
     }
 
     /** Creates an idle strategy. Each thread needs its own instance. */
-    static IdleStrategy idleStrategy(Site site) {
+    static IdleStrategy idleStrategy(BenchmarkClusterConfig site) {
         return switch (site.aeronIdle()) {
             case YIELD -> new YieldingIdleStrategy();
             case BACKOFF -> new BackoffIdleStrategy();

@@ -6,10 +6,10 @@ import dev.coracle.StartException;
 import dev.coracle.effects.Publisher;
 import dev.coracle.entities.EntityHost;
 import dev.coracle.node.StorageException;
-import dev.coracle.race.Daemon;
-import dev.coracle.race.Site;
-import dev.coracle.race.Trial;
-import dev.coracle.race.store.Service;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkProcessMain;
+import dev.coracle.race.DaemonThreadStarter;
+import dev.coracle.race.store.ServiceUnderTest;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -48,20 +48,21 @@ final class AccountHost {
      *     in the format of {@code Site.parse}
      */
     public static void main(String[] arguments) throws InterruptedException {
-        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> Trial.fail(failure));
-        BlockingQueue<String> orders = Trial.readOrders();
-        Site site = Site.parse(Arrays.asList(arguments).subList(1, arguments.length));
+        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> BenchmarkProcessMain.fail(failure));
+        BlockingQueue<String> orders = BenchmarkProcessMain.readOrders();
+        BenchmarkClusterConfig site =
+                BenchmarkClusterConfig.parse(Arrays.asList(arguments).subList(1, arguments.length));
         // Start the hosts concurrently, because a first start waits for a majority.
         List<CompletableFuture<RaftHost>> starts = Arrays.stream(arguments[0].split(",", -1))
                 .map(number -> CompletableFuture.supplyAsync(
                         () -> start(Integer.parseInt(number), site),
-                        task -> Daemon.start("race-start-" + number, task::run)))
+                        task -> DaemonThreadStarter.start("race-start-" + number, task::run)))
                 .toList();
         starts.forEach(start -> start.join().awaitLeaders(Duration.ofMinutes(1)).join());
         while (true) {
-            Trial.answer(String.valueOf(
+            BenchmarkProcessMain.answer(String.valueOf(
                     switch (Figure.valueOf(orders.take())) {
-                        case HEAP -> Service.usedHeapBytes();
+                        case HEAP -> ServiceUnderTest.usedHeapBytes();
                         case EVENTS -> PUBLISHED.sum();
                         case TASKS_AND_TIMERS ->
                             starts.stream()
@@ -73,7 +74,7 @@ final class AccountHost {
         }
     }
 
-    private static RaftHost start(int number, Site site) {
+    private static RaftHost start(int number, BenchmarkClusterConfig site) {
         RaftHostBuilder builder = Account.TYPE.addTo(RaftHost.builder(), SHARDS);
         EntityHost.of(builder).handler(Account.NOTIFY, (balance, attempt) -> new Account.Notified());
         try {

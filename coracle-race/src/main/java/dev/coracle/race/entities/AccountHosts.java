@@ -3,15 +3,15 @@ package dev.coracle.race.entities;
 import dev.coracle.HostClient;
 import dev.coracle.Shards;
 import dev.coracle.entities.Entities;
-import dev.coracle.race.AeronIdle;
-import dev.coracle.race.Contestant;
-import dev.coracle.race.Pause;
-import dev.coracle.race.Program;
-import dev.coracle.race.Site;
-import dev.coracle.race.Timeouts;
-import dev.coracle.race.TrialException;
-import dev.coracle.race.TrialProcess;
-import dev.coracle.race.Trials;
+import dev.coracle.race.AeronIdleStrategy;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkFailedException;
+import dev.coracle.race.BenchmarkJar;
+import dev.coracle.race.BenchmarkProcess;
+import dev.coracle.race.BenchmarkProcessManager;
+import dev.coracle.race.ClusterTimeoutSettings;
+import dev.coracle.race.ProcessSuspender;
+import dev.coracle.race.SystemUnderTest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,22 +28,23 @@ final class AccountHosts implements AutoCloseable {
 
     final Entities<Account> entities;
     final Shards<byte[], Long> plain;
-    private final Trials trials;
-    private final Site site;
-    private final List<TrialProcess> processes = new ArrayList<>();
+    private final BenchmarkProcessManager trials;
+    private final BenchmarkClusterConfig site;
+    private final List<BenchmarkProcess> processes = new ArrayList<>();
     private final HostClient client;
-    private @Nullable Pause pause;
+    private @Nullable ProcessSuspender pause;
 
     /**
      * Starts three hosts, and connects a client to them.
      *
      * @param apart whether each host runs in its own process
      */
-    AccountHosts(Trials trials, boolean apart) throws IOException, InterruptedException, TrialException {
+    AccountHosts(BenchmarkProcessManager trials, boolean apart)
+            throws IOException, InterruptedException, BenchmarkFailedException {
         this.trials = trials;
-        site = trials.newSite(Timeouts.USUAL, AeronIdle.YIELD);
+        site = trials.newSite(ClusterTimeoutSettings.USUAL, AeronIdleStrategy.YIELD);
         for (String numbers : apart ? List.of("0", "1", "2") : List.of("0,1,2")) {
-            processes.add(trials.start(Program.of(Contestant.CORACLE)
+            processes.add(trials.start(BenchmarkJar.of(SystemUnderTest.CORACLE)
                     .command(
                             List.of("-Xms256m", HEAP, "-XX:+ExitOnOutOfMemoryError"),
                             AccountHost.class,
@@ -69,7 +70,8 @@ final class AccountHosts implements AutoCloseable {
         return time -> {
             resume();
             double rate = side.rate(time);
-            pause = new Pause(processes.stream().map(TrialProcess::process).toList());
+            pause = new ProcessSuspender(
+                    processes.stream().map(BenchmarkProcess::process).toList());
             return rate;
         };
     }
@@ -82,30 +84,30 @@ final class AccountHosts implements AutoCloseable {
     }
 
     /** Requests a metric from every host process, and returns the sum. */
-    long ask(AccountHost.Figure figure) throws IOException, InterruptedException, TrialException {
+    long ask(AccountHost.Figure figure) throws IOException, InterruptedException, BenchmarkFailedException {
         resume();
         long sum = 0;
-        for (TrialProcess process : processes) {
+        for (BenchmarkProcess process : processes) {
             sum += Long.parseLong(process.ask(figure.name(), Duration.ZERO));
         }
         return sum;
     }
 
-    void awaitEvents(long count) throws IOException, InterruptedException, TrialException {
+    void awaitEvents(long count) throws IOException, InterruptedException, BenchmarkFailedException {
         await(AccountHost.Figure.EVENTS, events -> events >= count, "fewer than " + count + " events were published");
     }
 
     /** Waits until all tasks have finished, and every replica has applied the commands that the tasks returned. */
-    void awaitTasks() throws IOException, InterruptedException, TrialException {
+    void awaitTasks() throws IOException, InterruptedException, BenchmarkFailedException {
         await(AccountHost.Figure.TASKS_AND_TIMERS, pending -> pending == 0, "some tasks have not completed");
     }
 
     private void await(AccountHost.Figure figure, LongPredicate isReached, String failure)
-            throws IOException, InterruptedException, TrialException {
+            throws IOException, InterruptedException, BenchmarkFailedException {
         long beginNanos = System.nanoTime();
         while (!isReached.test(ask(figure))) {
             if (System.nanoTime() - beginNanos > PATIENCE.toNanos()) {
-                throw new TrialException(failure);
+                throw new BenchmarkFailedException(failure);
             }
             Thread.sleep(POLL_MILLIS);
         }
@@ -116,14 +118,14 @@ final class AccountHosts implements AutoCloseable {
      * failure.
      */
     @Override
-    public void close() throws IOException, TrialException {
+    public void close() throws IOException, BenchmarkFailedException {
         try {
             awaitEvents(0);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             client.close();
-            trials.discard(processes.stream().map(TrialProcess::process).toList(), site);
+            trials.discard(processes.stream().map(BenchmarkProcess::process).toList(), site);
         }
     }
 }

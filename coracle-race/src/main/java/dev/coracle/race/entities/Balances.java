@@ -1,6 +1,6 @@
 package dev.coracle.race.entities;
 
-import dev.coracle.race.TrialException;
+import dev.coracle.race.BenchmarkFailedException;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
@@ -48,9 +48,10 @@ final class Balances {
         difference.add(balance);
     }
 
-    void check() throws TrialException {
+    void check() throws BenchmarkFailedException {
         if (difference.sum() != 0) {
-            throw new TrialException("the answered balances are wrong by " + difference.sum() + " cents in all");
+            throw new BenchmarkFailedException(
+                    "the answered balances are wrong by " + difference.sum() + " cents in all");
         }
     }
 }

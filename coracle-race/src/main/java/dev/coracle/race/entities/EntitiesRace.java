@@ -2,11 +2,11 @@ package dev.coracle.race.entities;
 
 import dev.coracle.effects.Once;
 import dev.coracle.entities.Page;
-import dev.coracle.race.Report;
-import dev.coracle.race.Spread;
-import dev.coracle.race.TrialException;
-import dev.coracle.race.Trials;
-import dev.coracle.race.TurnOptions;
+import dev.coracle.race.BenchmarkFailedException;
+import dev.coracle.race.BenchmarkProcessManager;
+import dev.coracle.race.BenchmarkReportPrinter;
+import dev.coracle.race.CommonBenchmarkOptions;
+import dev.coracle.race.MedianAndRange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -33,13 +33,18 @@ final class EntitiesRace {
      */
     private static final Duration SLICE = Duration.ofMillis(500);
 
-    private final Trials trials;
-    private final TurnOptions options;
+    private final BenchmarkProcessManager trials;
+    private final CommonBenchmarkOptions options;
     private final int accounts;
     private final boolean apart;
     private final PrintWriter out;
 
-    EntitiesRace(Trials trials, TurnOptions options, int accounts, boolean apart, PrintWriter out) {
+    EntitiesRace(
+            BenchmarkProcessManager trials,
+            CommonBenchmarkOptions options,
+            int accounts,
+            boolean apart,
+            PrintWriter out) {
         this.trials = trials;
         this.options = options;
         this.accounts = accounts;
@@ -52,7 +57,8 @@ final class EntitiesRace {
      *
      * @param postgres the directory of PostgreSQL's executables, or null to skip PostgreSQL
      */
-    void deposits(@Nullable Path postgres) throws IOException, InterruptedException, SQLException, TrialException {
+    void deposits(@Nullable Path postgres)
+            throws IOException, InterruptedException, SQLException, BenchmarkFailedException {
         try (AccountHosts hosts = new AccountHosts(trials, apart)) {
             Ledger entities = new Ledger(accounts, call(hosts, new Account.Open(false)));
             Ledger plain = new Ledger(accounts, propose(hosts, 0));
@@ -64,7 +70,7 @@ final class EntitiesRace {
                     .toList());
             for (int inFlight : List.of(MANY_IN_FLIGHT, FEW_IN_FLIGHT)) {
                 double[][] rates = measure(sides.apply(inFlight));
-                String load = Report.format("deposits a second, %,d in flight", inFlight);
+                String load = BenchmarkReportPrinter.format("deposits a second, %,d in flight", inFlight);
                 print(load, "hand-written", rates[0], "entities", rates[1]);
                 print(load, name(accounts), rates[1], "one account", rates[2]);
             }
@@ -74,7 +80,7 @@ final class EntitiesRace {
         }
     }
 
-    void scale() throws IOException, InterruptedException, TrialException {
+    void scale() throws IOException, InterruptedException, BenchmarkFailedException {
         int few = 2 * accounts;
         int many = 10 * few;
         try (AccountHosts small = new AccountHosts(trials, apart);
@@ -102,7 +108,7 @@ final class EntitiesRace {
     }
 
     /** Compares deposits that each start a task with plain deposits. The time to complete all tasks is included. */
-    void tasks() throws IOException, InterruptedException, TrialException {
+    void tasks() throws IOException, InterruptedException, BenchmarkFailedException {
         try (AccountHosts hosts = new AccountHosts(trials, apart)) {
             Ledger ledger = new Ledger(accounts, call(hosts, new Account.Open(false)));
             LongAdder started = new LongAdder();
@@ -123,10 +129,11 @@ final class EntitiesRace {
             double[][] rates = measure(sides);
             long completed = countBookings(hosts);
             if (completed != started.sum()) {
-                throw new TrialException(started.sum() + " tasks were started, but " + completed + " took effect");
+                throw new BenchmarkFailedException(
+                        started.sum() + " tasks were started, but " + completed + " took effect");
             }
             print(
-                    Report.format("operations a second, %,d calls in flight", MANY_IN_FLIGHT),
+                    BenchmarkReportPrinter.format("operations a second, %,d calls in flight", MANY_IN_FLIGHT),
                     "deposits",
                     rates[0],
                     "completed tasks",
@@ -146,7 +153,7 @@ final class EntitiesRace {
     }
 
     private void besidePostgres(AccountHosts hosts, Ledger ledger, Path programs)
-            throws IOException, InterruptedException, SQLException, TrialException {
+            throws IOException, InterruptedException, SQLException, BenchmarkFailedException {
         try (PostgresServers servers = new PostgresServers(trials, programs)) {
             servers.start();
             try (PostgresLedger postgres = new PostgresLedger(servers, accounts, FEW_IN_FLIGHT)) {
@@ -187,11 +194,12 @@ final class EntitiesRace {
                 .call(command, Once.key(Balances.newRequestKey().toString()));
     }
 
-    private static double[] heap(AccountHosts hosts) throws IOException, InterruptedException, TrialException {
+    private static double[] heap(AccountHosts hosts)
+            throws IOException, InterruptedException, BenchmarkFailedException {
         return new double[] {hosts.ask(AccountHost.Figure.HEAP) / 1024.0};
     }
 
-    private void warmUp(List<Side> sides) throws IOException, InterruptedException, TrialException {
+    private void warmUp(List<Side> sides) throws IOException, InterruptedException, BenchmarkFailedException {
         for (int slice = 0; slice < options.warmUp().dividedBy(SLICE); slice++) {
             sides.get(slice % sides.size()).rate(SLICE);
         }
@@ -201,7 +209,7 @@ final class EntitiesRace {
      * Runs the given loads alternately, and returns their measured rates. The first array index is the load, and the
      * second is the round of measurement.
      */
-    private double[][] measure(List<Side> sides) throws IOException, InterruptedException, TrialException {
+    private double[][] measure(List<Side> sides) throws IOException, InterruptedException, BenchmarkFailedException {
         double[][] rates = new double[sides.size()][options.turns()];
         int slices = (int) options.turn().dividedBy(SLICE);
         for (int slice = 0; slice < slices * options.turns(); slice++) {
@@ -213,21 +221,21 @@ final class EntitiesRace {
     }
 
     private static String name(int accounts) {
-        return Report.format("%,d accounts", accounts);
+        return BenchmarkReportPrinter.format("%,d accounts", accounts);
     }
 
     private void print(String figure, String baseName, double[] base, String otherName, double[] other) {
-        Spread ratio = Spread.of(IntStream.range(0, base.length)
+        MedianAndRange ratio = MedianAndRange.of(IntStream.range(0, base.length)
                 .mapToDouble(turn -> other[turn] / base[turn])
                 .toArray());
-        out.println(Report.format(
+        out.println(BenchmarkReportPrinter.format(
                 "%s; %s: %,.0f; %s: %,.0f; ratio %s",
                 figure,
                 baseName,
-                Spread.of(base).median(),
+                MedianAndRange.of(base).median(),
                 otherName,
-                Spread.of(other).median(),
-                Report.text("%.2f", ratio)));
+                MedianAndRange.of(other).median(),
+                BenchmarkReportPrinter.text("%.2f", ratio)));
         out.flush();
     }
 }

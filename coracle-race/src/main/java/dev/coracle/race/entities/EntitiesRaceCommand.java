@@ -1,10 +1,10 @@
 package dev.coracle.race.entities;
 
-import dev.coracle.benchmarks.Machine;
-import dev.coracle.race.Report;
-import dev.coracle.race.TrialException;
-import dev.coracle.race.Trials;
-import dev.coracle.race.TurnOptions;
+import dev.coracle.benchmarks.MachineDescription;
+import dev.coracle.race.BenchmarkFailedException;
+import dev.coracle.race.BenchmarkProcessManager;
+import dev.coracle.race.BenchmarkReportPrinter;
+import dev.coracle.race.CommonBenchmarkOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ public final class EntitiesRaceCommand implements Callable<Integer> {
     private boolean processes;
 
     @Mixin
-    private TurnOptions options;
+    private CommonBenchmarkOptions options;
 
     EntitiesRaceCommand() {}
 
@@ -74,13 +74,13 @@ public final class EntitiesRaceCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         Path parent = options.check(spec);
         check();
-        Machine machine = Machine.here(parent);
+        MachineDescription machine = MachineDescription.here(parent);
         PrintWriter out = spec.commandLine().getOut();
         out.printf(
                 "3 durable hosts of %d shards in %s with %s, their client in another, over loopback.%n%s%n",
                 AccountHost.SHARDS, processes ? "a process each" : "one process", AccountHosts.HEAP, options.text());
-        Report.printMachine(machine, out);
-        try (Trials trials = new Trials(parent)) {
+        BenchmarkReportPrinter.printMachine(machine, out);
+        try (BenchmarkProcessManager trials = new BenchmarkProcessManager(parent)) {
             EntitiesRace race = new EntitiesRace(trials, options, accounts, processes, out);
             for (Part part : parts) {
                 switch (part) {
@@ -89,13 +89,13 @@ public final class EntitiesRaceCommand implements Callable<Integer> {
                     case TASKS -> race.tasks();
                 }
             }
-        } catch (TrialException | SQLException | CompletionException e) {
+        } catch (BenchmarkFailedException | SQLException | CompletionException e) {
             Stream.concat(Stream.of(e), Stream.of(e.getSuppressed()))
                     .forEach(
                             each -> spec.commandLine().getErr().println("coracle race entities: " + each.getMessage()));
             return CommandLine.ExitCode.SOFTWARE;
         }
-        Report.warnOfMemory(machine, out);
+        BenchmarkReportPrinter.warnOfMemory(machine, out);
         return CommandLine.ExitCode.OK;
     }
 

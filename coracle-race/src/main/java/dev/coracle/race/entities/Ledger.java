@@ -1,8 +1,8 @@
 package dev.coracle.race.entities;
 
-import dev.coracle.race.Meter;
-import dev.coracle.race.Sample;
-import dev.coracle.race.TrialException;
+import dev.coracle.race.BenchmarkFailedException;
+import dev.coracle.race.BenchmarkSample;
+import dev.coracle.race.MeasuringLoadGenerator;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -38,17 +38,18 @@ final class Ledger {
      */
     Side deposits(int accounts, int inFlight, Function<String, CompletableFuture<Long>> deposit) {
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-        Meter meter = new Meter(() -> deposit.apply(balances.choose(accounts)).whenComplete((balance, thrown) -> {
-            if (thrown == null) {
-                balances.onAnswer(balance);
-            } else {
-                failure.set(thrown);
-            }
-        }));
+        MeasuringLoadGenerator meter = new MeasuringLoadGenerator(() -> deposit.apply(balances.choose(accounts))
+                .whenComplete((balance, thrown) -> {
+                    if (thrown == null) {
+                        balances.onAnswer(balance);
+                    } else {
+                        failure.set(thrown);
+                    }
+                }));
         return time -> {
-            Sample sample = meter.measureIndependent(inFlight, time.toMillis());
+            BenchmarkSample sample = meter.measureIndependent(inFlight, time.toMillis());
             if (failure.get() != null) {
-                throw new TrialException("a deposit has failed: " + failure.get());
+                throw new BenchmarkFailedException("a deposit has failed: " + failure.get());
             }
             balances.check();
             return sample.perSecond();

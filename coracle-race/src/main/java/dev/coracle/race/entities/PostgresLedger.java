@@ -1,7 +1,7 @@
 package dev.coracle.race.entities;
 
-import dev.coracle.race.Crowd;
-import dev.coracle.race.TrialException;
+import dev.coracle.race.BenchmarkFailedException;
+import dev.coracle.race.ConcurrentJobRunner;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -63,17 +63,17 @@ final class PostgresLedger implements Side, AutoCloseable {
     }
 
     @Override
-    public double rate(Duration time) throws InterruptedException, TrialException {
+    public double rate(Duration time) throws InterruptedException, BenchmarkFailedException {
         long before = booked.sum();
         long beginNanos = System.nanoTime();
         try {
-            Crowd.run(callers.size(), callers.size(), caller -> {
+            ConcurrentJobRunner.run(callers.size(), callers.size(), caller -> {
                 while (System.nanoTime() - beginNanos < time.toNanos()) {
                     book(callers.get(caller));
                 }
             });
         } catch (ExecutionException e) {
-            throw new TrialException("a deposit to PostgreSQL has failed: " + e.getCause());
+            throw new BenchmarkFailedException("a deposit to PostgreSQL has failed: " + e.getCause());
         }
         balances.check();
         return (booked.sum() - before) * 1e9 / (System.nanoTime() - beginNanos);
@@ -95,11 +95,11 @@ final class PostgresLedger implements Side, AutoCloseable {
      * Checks that the {@code requests}, {@code bookings} and {@code outbox} tables each have exactly one row per
      * deposit.
      */
-    void check() throws SQLException, TrialException {
+    void check() throws SQLException, BenchmarkFailedException {
         for (String table : List.of("requests", "bookings", "outbox")) {
             long rows = Long.parseLong(servers.select("count(*) FROM " + table));
             if (rows != booked.sum()) {
-                throw new TrialException(
+                throw new BenchmarkFailedException(
                         "PostgreSQL has " + rows + " rows in " + table + " after " + booked + " deposits");
             }
         }

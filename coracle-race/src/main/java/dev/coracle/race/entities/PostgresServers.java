@@ -1,11 +1,11 @@
 package dev.coracle.race.entities;
 
-import dev.coracle.race.FreePorts;
-import dev.coracle.race.Node;
-import dev.coracle.race.Site;
-import dev.coracle.race.TrialException;
-import dev.coracle.race.TrialProcess;
-import dev.coracle.race.Trials;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkFailedException;
+import dev.coracle.race.BenchmarkNode;
+import dev.coracle.race.BenchmarkProcess;
+import dev.coracle.race.BenchmarkProcessManager;
+import dev.coracle.race.FreePortFinder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,17 +40,17 @@ final class PostgresServers implements AutoCloseable {
     synchronous_standby_names = 'ANY 1 (*)'
     """;
 
-    private final Trials trials;
+    private final BenchmarkProcessManager trials;
     private final Path programs;
     private final Path folder;
-    private final List<Integer> ports = FreePorts.find(Node.COUNT);
+    private final List<Integer> ports = FreePortFinder.find(BenchmarkNode.COUNT);
     private final String password = UUID.randomUUID().toString();
-    private final List<TrialProcess> servers = new ArrayList<>();
+    private final List<BenchmarkProcess> servers = new ArrayList<>();
 
     /** Whether the servers run as the user "nobody", because PostgreSQL refuses to run as root. */
     private final boolean runsAsNobody;
 
-    PostgresServers(Trials trials, Path programs) throws IOException {
+    PostgresServers(BenchmarkProcessManager trials, Path programs) throws IOException {
         this.trials = trials;
         this.programs = programs.toAbsolutePath();
         folder = trials.newDirectory();
@@ -58,7 +58,7 @@ final class PostgresServers implements AutoCloseable {
     }
 
     /** Starts the servers, and waits until both standbys are replicating. */
-    void start() throws IOException, InterruptedException, TrialException {
+    void start() throws IOException, InterruptedException, BenchmarkFailedException {
         Path passwordFile = Files.writeString(folder.resolve("password"), password);
         if (runsAsNobody) {
             await("chown", trials.start(List.of("chown", "-R", "nobody", folder.toString())));
@@ -77,13 +77,13 @@ final class PostgresServers implements AutoCloseable {
                         "--no-sync"));
         Files.writeString(
                 Path.of(data(0), "postgresql.auto.conf"),
-                SETTINGS + "primary_conninfo = 'host=" + Site.HOST + " port=" + ports.get(0) + " user=race password="
-                        + password + "'\n");
-        for (int standby = 1; standby < Node.COUNT; standby++) {
+                SETTINGS + "primary_conninfo = 'host=" + BenchmarkClusterConfig.HOST + " port=" + ports.get(0)
+                        + " user=race password=" + password + "'\n");
+        for (int standby = 1; standby < BenchmarkNode.COUNT; standby++) {
             await("cp", launch("cp", "-Rp", data(0), data(standby)));
             await("touch", launch("touch", data(standby) + "/standby.signal"));
         }
-        for (int server = 0; server < Node.COUNT; server++) {
+        for (int server = 0; server < BenchmarkNode.COUNT; server++) {
             servers.add(launch(
                     program("postgres"),
                     "-D",
@@ -96,14 +96,14 @@ final class PostgresServers implements AutoCloseable {
     }
 
     /** Waits until both standbys are streaming from the primary and are part of its quorum for synchronous commits. */
-    void awaitQuorum() throws InterruptedException, TrialException {
+    void awaitQuorum() throws InterruptedException, BenchmarkFailedException {
         String problem = "";
         for (long beginNanos = System.nanoTime();
                 System.nanoTime() - beginNanos < PATIENCE.toNanos();
                 Thread.sleep(POLL_MILLIS)) {
-            for (TrialProcess server : servers) {
+            for (BenchmarkProcess server : servers) {
                 if (!server.process().isAlive()) {
-                    throw new TrialException("PostgreSQL " + server.failure());
+                    throw new BenchmarkFailedException("PostgreSQL " + server.failure());
                 }
             }
             try {
@@ -117,13 +117,13 @@ final class PostgresServers implements AutoCloseable {
                 problem = e.toString();
             }
         }
-        throw new TrialException("PostgreSQL is not ready after " + PATIENCE.toSeconds() + " s: " + problem);
+        throw new BenchmarkFailedException("PostgreSQL is not ready after " + PATIENCE.toSeconds() + " s: " + problem);
     }
 
     Connection connect() throws SQLException {
         return DriverManager.getConnection(
-                "jdbc:postgresql://" + Site.HOST + ":" + ports.get(0) + "/postgres?sslmode=disable&socketTimeout="
-                        + PATIENCE.toSeconds(),
+                "jdbc:postgresql://" + BenchmarkClusterConfig.HOST + ":" + ports.get(0)
+                        + "/postgres?sslmode=disable&socketTimeout=" + PATIENCE.toSeconds(),
                 "race",
                 password);
     }
@@ -146,22 +146,23 @@ final class PostgresServers implements AutoCloseable {
         return programs.resolve(name).toString();
     }
 
-    private TrialProcess launch(String... words) throws IOException, TrialException {
+    private BenchmarkProcess launch(String... words) throws IOException, BenchmarkFailedException {
         List<String> command = new ArrayList<>(
                 runsAsNobody ? List.of("setpriv", "--reuid=nobody", "--regid=65534", "--clear-groups") : List.of());
         command.addAll(List.of(words));
         return trials.start(command);
     }
 
-    private static void await(String name, TrialProcess process) throws InterruptedException, TrialException {
+    private static void await(String name, BenchmarkProcess process)
+            throws InterruptedException, BenchmarkFailedException {
         if (process.process().waitFor() != 0) {
-            throw new TrialException(name + " " + process.failure());
+            throw new BenchmarkFailedException(name + " " + process.failure());
         }
     }
 
     /** Stops the servers with pg_ctl, because a killed server would leave its shared memory behind. */
     @Override
-    public void close() throws IOException, TrialException {
+    public void close() throws IOException, BenchmarkFailedException {
         for (int server = 0; server < servers.size(); server++) {
             launch(program("pg_ctl"), "stop", "-D", data(server), "--mode=immediate")
                     .process()

@@ -1,6 +1,6 @@
 package dev.coracle.race.entities;
 
-import dev.coracle.race.TrialException;
+import dev.coracle.race.BenchmarkFailedException;
 import java.io.IOException;
 import java.time.Duration;
 
@@ -10,5 +10,5 @@ import java.time.Duration;
  */
 interface Side {
     /** Runs the load for the given time, waits for and checks all responses, and returns the requests per second. */
-    double rate(Duration time) throws IOException, InterruptedException, TrialException;
+    double rate(Duration time) throws IOException, InterruptedException, BenchmarkFailedException;
 }

@@ -1,8 +1,8 @@
 package dev.coracle.race.microraft;
 
-import dev.coracle.race.Node;
-import dev.coracle.race.Place;
-import dev.coracle.race.Timeouts;
+import dev.coracle.race.BenchmarkNode;
+import dev.coracle.race.BenchmarkNodeConfig;
+import dev.coracle.race.ClusterTimeoutSettings;
 import io.microraft.RaftConfig;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /** A MicroRaft node with the default configuration. Subclasses choose the store. */
-abstract class MicroRaftNode implements Node {
+abstract class MicroRaftNode implements BenchmarkNode {
     private final RaftNode node;
 
     /** Makes the store of a node. */
@@ -24,9 +24,10 @@ abstract class MicroRaftNode implements Node {
     }
 
     /** Starts the node. */
-    MicroRaftNode(Place place, Stores stores) throws IOException {
-        List<RaftEndpoint> endpoints =
-                IntStream.range(0, COUNT).<RaftEndpoint>mapToObj(Endpoint::new).toList();
+    MicroRaftNode(BenchmarkNodeConfig place, Stores stores) throws IOException {
+        List<RaftEndpoint> endpoints = IntStream.range(0, COUNT)
+                .<RaftEndpoint>mapToObj(MicroRaftEndpoint::new)
+                .toList();
         SocketTransport transport = new SocketTransport(place.port());
         for (int other = 0; other < COUNT; other++) {
             if (other != place.number()) {
@@ -34,16 +35,16 @@ abstract class MicroRaftNode implements Node {
             }
         }
         RaftConfig.RaftConfigBuilder config = RaftConfig.newBuilder();
-        if (place.site().timeouts() == Timeouts.LONG) {
-            config.setLeaderHeartbeatTimeoutSecs(Timeouts.PAUSE.toSeconds());
+        if (place.site().timeouts() == ClusterTimeoutSettings.LONG) {
+            config.setLeaderHeartbeatTimeoutSecs(ClusterTimeoutSettings.PAUSE.toSeconds());
         }
         node = RaftNode.newBuilder()
                 .setConfig(config.build())
-                .setGroupId(Messages.GROUP)
+                .setGroupId(MicroRaftMessageCodec.GROUP)
                 .setLocalEndpoint(endpoints.get(place.number()))
                 .setInitialGroupMembers(endpoints)
                 .setTransport(transport)
-                .setStateMachine(new CountingMachine())
+                .setStateMachine(new MicroRaftCountingStateMachine())
                 .setStore(stores.create(place.folder().resolve("store")))
                 .build();
         transport.receive(node);

@@ -1,7 +1,7 @@
 package dev.coracle.race.microraft;
 
-import dev.coracle.race.Daemon;
-import dev.coracle.race.Loopback;
+import dev.coracle.race.DaemonThreadStarter;
+import dev.coracle.race.LoopbackConnector;
 import io.microraft.RaftEndpoint;
 import io.microraft.RaftNode;
 import io.microraft.model.message.RaftMessage;
@@ -41,15 +41,15 @@ final class SocketTransport implements Transport {
     void connect(RaftEndpoint node, int port) {
         BlockingQueue<RaftMessage> queue = new LinkedBlockingQueue<>();
         queues.put(node, queue);
-        Daemon.start("race-send", () -> send(queue, Loopback.connect(port)));
+        DaemonThreadStarter.start("race-send", () -> send(queue, LoopbackConnector.connect(port)));
     }
 
     /** Starts delivering incoming messages to the given node. */
     void receive(RaftNode node) {
-        Daemon.start("race-accept", () -> {
+        DaemonThreadStarter.start("race-accept", () -> {
             while (true) {
                 Socket socket = server.accept();
-                Daemon.start("race-receive", () -> receive(socket, node));
+                DaemonThreadStarter.start("race-receive", () -> receive(socket, node));
             }
         });
     }
@@ -61,7 +61,7 @@ final class SocketTransport implements Transport {
             batch.add(queue.take());
             queue.drainTo(batch);
             for (RaftMessage message : batch) {
-                Messages.write(message, out);
+                MicroRaftMessageCodec.write(message, out);
             }
             out.flush();
             batch.clear();
@@ -72,7 +72,7 @@ final class SocketTransport implements Transport {
         socket.setTcpNoDelay(true);
         DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES));
         while (true) {
-            node.handle(Messages.read(in));
+            node.handle(MicroRaftMessageCodec.read(in));
         }
     }
 

@@ -1,8 +1,8 @@
 package dev.coracle.race.ratis;
 
-import dev.coracle.race.Load;
-import dev.coracle.race.Site;
-import dev.coracle.race.Target;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkTarget;
+import dev.coracle.race.LoadProfile;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
@@ -13,13 +13,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 /**
  * The asynchronous client of Apache Ratis, configured to allow the benchmark's maximum number of requests in flight.
  */
-public final class RatisClient implements Target {
+public final class RatisClient implements BenchmarkTarget {
     private final RaftClient client;
 
     /** Opens the client. */
-    public RatisClient(Site site) {
+    public RatisClient(BenchmarkClusterConfig site) {
         RaftProperties properties = new RaftProperties();
-        RaftClientConfigKeys.Async.setOutstandingRequestsMax(properties, Load.MOST_IN_FLIGHT);
+        RaftClientConfigKeys.Async.setOutstandingRequestsMax(properties, LoadProfile.MOST_IN_FLIGHT);
         client = RaftClient.newBuilder()
                 .setRaftGroup(RatisNode.group(site))
                 .setProperties(properties)

@@ -1,9 +1,9 @@
 package dev.coracle.race.ratis;
 
-import dev.coracle.race.Node;
-import dev.coracle.race.Place;
-import dev.coracle.race.Site;
-import dev.coracle.race.Timeouts;
+import dev.coracle.race.BenchmarkClusterConfig;
+import dev.coracle.race.BenchmarkNode;
+import dev.coracle.race.BenchmarkNodeConfig;
+import dev.coracle.race.ClusterTimeoutSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -32,31 +32,31 @@ import org.apache.ratis.util.TimeDuration;
 /**
  * An Apache Ratis node that uses gRPC, Ratis's own log, and default properties except for a longer election timeout.
  */
-public final class RatisNode implements Node {
+public final class RatisNode implements BenchmarkNode {
     private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
 
     /**
      * The election timeout. With Ratis's default of 150 ms, a busy machine would elect new leaders during measurements.
      */
-    private static final long ELECTION_MILLIS = Timeouts.ELECTION.toMillis();
+    private static final long ELECTION_MILLIS = ClusterTimeoutSettings.ELECTION.toMillis();
 
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
     private final RaftServer server;
 
     /** Starts the node. */
-    public RatisNode(Place place) throws IOException {
+    public RatisNode(BenchmarkNodeConfig place) throws IOException {
         server = RaftServer.newBuilder()
                 .setServerId(id(place.number()))
                 .setGroup(group(place.site()))
                 .setProperties(properties(place.folder(), place.port()))
-                .setStateMachine(new CountingMachine())
+                .setStateMachine(new RatisBenchmarkStateMachine())
                 .build();
         server.start();
     }
 
     /** Returns a group of all nodes. */
-    static RaftGroup group(Site site) {
+    static RaftGroup group(BenchmarkClusterConfig site) {
         return RaftGroup.valueOf(
                 GROUP,
                 IntStream.range(0, COUNT)

@@ -2,12 +2,12 @@ package dev.coracle.race.entities;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.coracle.race.TrialException;
+import dev.coracle.race.BenchmarkFailedException;
 import org.junit.jupiter.api.Test;
 
 class BalancesTest {
     @Test
-    void answersMayComeInAnyOrderButALostDepositIsNoticed() throws TrialException {
+    void answersMayComeInAnyOrderButALostDepositIsNoticed() throws BenchmarkFailedException {
         Balances balances = new Balances(1);
         balances.choose(1);
         balances.choose(1);

@@ -13,7 +13,7 @@ import java.util.Set;
  * {@code leave-joint}, with the changes as input. Each command prints the configuration and each member's replication
  * progress. The log index advances by one per command, so a member's progress shows when the member was added.
  */
-final class ConfChangeScript implements ScriptLanguage {
+final class ConfChangeScript implements ScriptInterpreter {
     /**
      * The commands of this language. A script is recognized as a configuration change script by its use of these
      * commands.
@@ -27,9 +27,9 @@ final class ConfChangeScript implements ScriptLanguage {
     private long lastIndex;
 
     @Override
-    public String run(Directive directive) {
+    public String run(ScriptDirective directive) {
         try {
-            List<ConfChangeSingle> changes = Scan.parseChanges(directive.input());
+            List<ConfChangeSingle> changes = ScriptArgumentParser.parseChanges(directive.input());
             Changer.Result result = change(directive, changes);
             configuration = result.configuration();
             tracker.apply(result.changes(), lastIndex);
@@ -44,12 +44,13 @@ final class ConfChangeScript implements ScriptLanguage {
         }
     }
 
-    private Changer.Result change(Directive directive, List<ConfChangeSingle> changes)
+    private Changer.Result change(ScriptDirective directive, List<ConfChangeSingle> changes)
             throws InvalidConfChangeException, CommandException {
         return switch (directive.command()) {
             case "simple" -> Changer.simple(configuration, changes);
             case "enter-joint" -> {
-                boolean autoLeave = !directive.arguments().isEmpty() && Scan.truth(directive.value("autoleave"));
+                boolean autoLeave =
+                        !directive.arguments().isEmpty() && ScriptArgumentParser.truth(directive.value("autoleave"));
                 yield Changer.enterJoint(configuration, autoLeave, changes);
             }
             case "leave-joint" -> {

@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * messages between nodes. Each command's output is everything that the nodes logged and emitted meanwhile. Nodes are
  * identified by IDs that start at 1.
  */
-final class InteractionScript implements ScriptLanguage {
+final class InteractionScript implements ScriptInterpreter {
     private final ScriptLog log = new ScriptLog();
-    private final Environment environment = new Environment(log);
+    private final ScriptedCluster environment = new ScriptedCluster(log);
 
     @Override
-    public String run(Directive directive) {
+    public String run(ScriptDirective directive) {
         log.take();
         String error = "";
         try {
@@ -53,7 +53,7 @@ final class InteractionScript implements ScriptLanguage {
         return answer.isEmpty() ? "ok" : answer;
     }
 
-    private void handle(Directive directive) throws CommandException {
+    private void handle(ScriptDirective directive) throws CommandException {
         switch (directive.command()) {
             case "_breakpoint" -> {}
             case "add-nodes" -> addNodes(directive);
@@ -64,7 +64,7 @@ final class InteractionScript implements ScriptLanguage {
             case "compact" ->
                 environment.compact(
                         firstNode(directive),
-                        Scan.parseIndex(directive.argument(1).key()));
+                        ScriptArgumentParser.parseIndex(directive.argument(1).key()));
             case "deliver-msgs" -> deliverMessages(directive);
             case "fetched-entries" -> firstNode(directive).answerFetches().forEach(this::printRefusal);
             case "forget-leader" -> firstNode(directive).raft.forgetLeader();
@@ -87,7 +87,10 @@ final class InteractionScript implements ScriptLanguage {
             case "set-randomized-election-timeout" -> setElectionTimeout(directive);
             case "stabilize" -> stabilize(directive);
             case "status" -> environment.printProgress(firstNode(directive));
-            case "tick" -> tick(directive, Scan.integer(directive.argument(1).key()));
+            case "tick" ->
+                tick(
+                        directive,
+                        ScriptArgumentParser.integer(directive.argument(1).key()));
             case "tick-election" -> tick(directive, ScriptNode.ELECTION_TICKS);
             case "tick-heartbeat" -> tick(directive, ScriptNode.HEARTBEAT_TICKS);
             case "tune" -> tune(directive);
@@ -96,8 +99,8 @@ final class InteractionScript implements ScriptLanguage {
         }
     }
 
-    private void addNodes(Directive directive) throws CommandException {
-        int count = Scan.integer(directive.argument(0).key());
+    private void addNodes(ScriptDirective directive) throws CommandException {
+        int count = ScriptArgumentParser.integer(directive.argument(0).key());
         RaftConfig.Builder config = RaftConfig.builder()
                 .electionTicks(ScriptNode.ELECTION_TICKS)
                 .heartbeatTicks(ScriptNode.HEARTBEAT_TICKS)
@@ -110,18 +113,18 @@ final class InteractionScript implements ScriptLanguage {
         boolean async = false;
         boolean fetchesEntries = false;
         Bytes content = Bytes.EMPTY;
-        for (Argument argument : directive.arguments()) {
+        for (ScriptArgument argument : directive.arguments()) {
             for (String value : argument.values()) {
                 switch (argument.key()) {
-                    case "voters" -> voters.add(Scan.unsigned(value));
-                    case "learners" -> learners.add(Scan.unsigned(value));
+                    case "voters" -> voters.add(ScriptArgumentParser.unsigned(value));
+                    case "learners" -> learners.add(ScriptArgumentParser.unsigned(value));
                     case "index" -> {
-                        index = Scan.index(value);
+                        index = ScriptArgumentParser.index(value);
                         config.applied(index);
                     }
                     case "content" -> content = Bytes.of(value.getBytes(UTF_8));
-                    case "async-storage-writes" -> async = Scan.truth(value);
-                    case "fetch-entries" -> fetchesEntries = Scan.truth(value);
+                    case "async-storage-writes" -> async = ScriptArgumentParser.truth(value);
+                    case "fetch-entries" -> fetchesEntries = ScriptArgumentParser.truth(value);
                     default -> configure(config, argument.key(), value);
                 }
             }
@@ -133,27 +136,28 @@ final class InteractionScript implements ScriptLanguage {
 
     private static void configure(RaftConfig.Builder config, String key, String value) throws CommandException {
         switch (key) {
-            case "batch-append" -> config.batchAppend(Scan.truth(value));
-            case "checkquorum" -> config.checkQuorum(Scan.truth(value));
-            case "disable-conf-change-validation" -> config.disableConfChangeValidation(Scan.truth(value));
-            case "disable-proposal-forwarding" -> config.disableProposalForwarding(Scan.truth(value));
-            case "group-commit" -> config.groupCommit(Scan.truth(value));
-            case "inflight" -> config.maxInflightMessages(Scan.integer(value));
+            case "batch-append" -> config.batchAppend(ScriptArgumentParser.truth(value));
+            case "checkquorum" -> config.checkQuorum(ScriptArgumentParser.truth(value));
+            case "disable-conf-change-validation" ->
+                config.disableConfChangeValidation(ScriptArgumentParser.truth(value));
+            case "disable-proposal-forwarding" -> config.disableProposalForwarding(ScriptArgumentParser.truth(value));
+            case "group-commit" -> config.groupCommit(ScriptArgumentParser.truth(value));
+            case "inflight" -> config.maxInflightMessages(ScriptArgumentParser.integer(value));
             case "max-committed-size-per-ready" -> config.maxCommittedSizePerReady(size(value));
-            case "max-election-ticks" -> config.maxElectionTicks(Scan.integer(value));
+            case "max-election-ticks" -> config.maxElectionTicks(ScriptArgumentParser.integer(value));
             case "max-inflight-bytes" -> config.maxInflightBytes(size(value));
             case "max-size-per-msg" -> config.maxSizePerMessage(size(value));
             case "max-uncommitted-size" -> config.maxUncommittedSize(size(value));
-            case "max-unpersisted-apply" -> config.maxUnpersistedApply(Scan.index(value));
-            case "min-election-ticks" -> config.minElectionTicks(Scan.integer(value));
-            case "prevote" -> config.preVote(Scan.truth(value));
-            case "priority" -> config.priority(Scan.unsigned(value));
+            case "max-unpersisted-apply" -> config.maxUnpersistedApply(ScriptArgumentParser.index(value));
+            case "min-election-ticks" -> config.minElectionTicks(ScriptArgumentParser.integer(value));
+            case "prevote" -> config.preVote(ScriptArgumentParser.truth(value));
+            case "priority" -> config.priority(ScriptArgumentParser.unsigned(value));
             case "read-only" -> config.readOnlyOption(readOnlyOption(value));
-            case "share-commit" -> config.shareCommit(Scan.truth(value));
-            case "skip-broadcast-commit" -> config.skipBroadcastCommit(Scan.truth(value));
-            case "step-down-on-removal" -> config.stepDownOnRemoval(Scan.truth(value));
+            case "share-commit" -> config.shareCommit(ScriptArgumentParser.truth(value));
+            case "skip-broadcast-commit" -> config.skipBroadcastCommit(ScriptArgumentParser.truth(value));
+            case "step-down-on-removal" -> config.stepDownOnRemoval(ScriptArgumentParser.truth(value));
             case "uncommitted-until" -> config.uncommittedSizeRule(uncommittedSizeRule(value));
-            case "votes-wait-for-storage" -> config.votesWaitForStorage(Scan.truth(value));
+            case "votes-wait-for-storage" -> config.votesWaitForStorage(ScriptArgumentParser.truth(value));
             default -> {
                 // Ignore unknown arguments, as etcd's script interpreter does.
             }
@@ -162,7 +166,7 @@ final class InteractionScript implements ScriptLanguage {
 
     /** Parses a size in bytes. A value that does not fit in 63 bits means no limit. */
     private static long size(String text) {
-        long value = Scan.unsigned(text);
+        long value = ScriptArgumentParser.unsigned(text);
         return value < 0 ? RaftConfig.NO_LIMIT : value;
     }
 
@@ -178,24 +182,24 @@ final class InteractionScript implements ScriptLanguage {
         return switch (text) {
             case "applied" -> UncommittedSizeRule.UNTIL_APPLIED;
             case "handed-out" -> UncommittedSizeRule.UNTIL_HANDED_OUT;
-            default -> throw new MisuseException("uncommitted-until is applied or handed-out, not %s", text);
+            default -> throw new InvalidDirectiveException("uncommitted-until is applied or handed-out, not %s", text);
         };
     }
 
-    private void deliverMessages(Directive directive) {
+    private void deliverMessages(ScriptDirective directive) {
         MessageType type = null;
         List<Long> senders = new ArrayList<>();
         boolean duplicate = false;
-        List<Environment.Target> targets = new ArrayList<>();
-        for (Argument argument : directive.arguments()) {
+        List<ScriptedCluster.Target> targets = new ArrayList<>();
+        for (ScriptArgument argument : directive.arguments()) {
             if (argument.isWord()) {
                 addTarget(targets, argument.key(), false);
             }
             for (String value : argument.values()) {
                 switch (argument.key()) {
                     case "drop" -> addTarget(targets, value, true);
-                    case "duplicate" -> duplicate = Scan.truth(value);
-                    case "from" -> senders.add(Scan.unsigned(value));
+                    case "duplicate" -> duplicate = ScriptArgumentParser.truth(value);
+                    case "from" -> senders.add(ScriptArgumentParser.unsigned(value));
                     case "type" -> type = messageType(value);
                     default -> {
                         // Ignore unknown arguments, as etcd's script interpreter does.
@@ -203,19 +207,19 @@ final class InteractionScript implements ScriptLanguage {
                 }
             }
         }
-        if (!environment.deliver(new Environment.Choice(type, senders), targets, duplicate)) {
+        if (!environment.deliver(new ScriptedCluster.Choice(type, senders), targets, duplicate)) {
             log.printLine("no messages");
         }
     }
 
-    private static void addTarget(List<Environment.Target> targets, String text, boolean drop) {
-        long id = Scan.unsigned(text);
+    private static void addTarget(List<ScriptedCluster.Target> targets, String text, boolean drop) {
+        long id = ScriptArgumentParser.unsigned(text);
         // Reject drop=N if node N is already listed, as etcd does. The node's messages would already have been
         // delivered, leaving none to drop.
         if (drop && targets.stream().anyMatch(target -> target.id() == id)) {
-            throw new MisuseException("can't both deliver and drop msgs to %s", text);
+            throw new InvalidDirectiveException("can't both deliver and drop msgs to %s", text);
         }
-        targets.add(new Environment.Target(id, drop));
+        targets.add(new ScriptedCluster.Target(id, drop));
     }
 
     private static @Nullable MessageType messageType(String name) {
@@ -224,40 +228,40 @@ final class InteractionScript implements ScriptLanguage {
                 return type;
             }
         }
-        throw new MisuseException("unknown message type %s", name);
+        throw new InvalidDirectiveException("unknown message type %s", name);
     }
 
-    private void propose(Directive directive) throws CommandException {
+    private void propose(ScriptDirective directive) throws CommandException {
         if (directive.arguments().size() != 2 || !directive.argument(1).isWord()) {
-            throw new MisuseException("propose needs a node and one word of data");
+            throw new InvalidDirectiveException("propose needs a node and one word of data");
         }
         environment.propose(firstNode(directive), directive.argument(1).key().getBytes(UTF_8));
     }
 
-    private void proposeConfChange(Directive directive) throws CommandException {
+    private void proposeConfChange(ScriptDirective directive) throws CommandException {
         ScriptNode node = firstNode(directive);
         boolean v1 = false;
         ConfChangeTransition transition = ConfChangeTransition.AUTO;
-        for (Argument argument : directive.arguments()) {
+        for (ScriptArgument argument : directive.arguments()) {
             for (String value : argument.values()) {
                 switch (argument.key()) {
-                    case "v1" -> v1 = Scan.parseTruth(value);
+                    case "v1" -> v1 = ScriptArgumentParser.parseTruth(value);
                     case "transition" -> transition = transition(value);
                     default -> throw new CommandException("unknown command " + argument.key());
                 }
             }
         }
-        List<ConfChangeSingle> changes = Scan.parseChanges(directive.input());
+        List<ConfChangeSingle> changes = ScriptArgumentParser.parseChanges(directive.input());
         if (!v1) {
             ConfChangeV2 change = new ConfChangeV2(transition, changes, Bytes.EMPTY);
-            Environment.requireAccepted(node.raft.proposeConfChange(change));
+            ScriptedCluster.requireAccepted(node.raft.proposeConfChange(change));
             return;
         }
         if (changes.size() != 1 || transition != ConfChangeTransition.AUTO) {
             throw new CommandException("v1 conf change can only have one operation and no transition");
         }
         ConfChangeSingle only = changes.get(0);
-        Environment.requireAccepted(node.raft.proposeConfChange(new ConfChange(only.type(), only.nodeId())));
+        ScriptedCluster.requireAccepted(node.raft.proposeConfChange(new ConfChange(only.type(), only.nodeId())));
     }
 
     private static ConfChangeTransition transition(String text) throws CommandException {
@@ -269,21 +273,24 @@ final class InteractionScript implements ScriptLanguage {
         };
     }
 
-    private void bootstrap(Directive directive) {
+    private void bootstrap(ScriptDirective directive) {
         List<Bootstrap.Peer> peers = new ArrayList<>();
-        for (Argument argument : directive.arguments()) {
+        for (ScriptArgument argument : directive.arguments()) {
             for (String value : argument.values()) {
                 switch (argument.key()) {
-                    case "voters" -> peers.add(new Bootstrap.Peer(Scan.unsigned(value), Bytes.EMPTY));
-                    case "learners" -> peers.add(new Bootstrap.Peer(Scan.unsigned(value), Bytes.EMPTY, true));
-                    default -> throw new MisuseException("bootstrap takes voters and learners, not %s", argument.key());
+                    case "voters" -> peers.add(new Bootstrap.Peer(ScriptArgumentParser.unsigned(value), Bytes.EMPTY));
+                    case "learners" ->
+                        peers.add(new Bootstrap.Peer(ScriptArgumentParser.unsigned(value), Bytes.EMPTY, true));
+                    default ->
+                        throw new InvalidDirectiveException(
+                                "bootstrap takes voters and learners, not %s", argument.key());
                 }
             }
         }
         try {
             firstNode(directive).raft.bootstrap(peers);
         } catch (IllegalStateException e) {
-            throw new MisuseException("%s", String.valueOf(e.getMessage()));
+            throw new InvalidDirectiveException("%s", String.valueOf(e.getMessage()));
         }
     }
 
@@ -297,56 +304,56 @@ final class InteractionScript implements ScriptLanguage {
         }
     }
 
-    private void adjustInflight(Directive directive) {
-        long member = Scan.unsigned(directive.argument(1).key());
-        int maxMessages = Scan.integer(directive.argument(2).key());
+    private void adjustInflight(ScriptDirective directive) {
+        long member = ScriptArgumentParser.unsigned(directive.argument(1).key());
+        int maxMessages = ScriptArgumentParser.integer(directive.argument(2).key());
         printRefusal(firstNode(directive).raft.adjustMaxInflightMessages(member, maxMessages));
     }
 
-    private void assignCommitGroups(Directive directive) {
+    private void assignCommitGroups(ScriptDirective directive) {
         Map<Long, Long> groups = new TreeMap<>();
-        for (Argument argument : directive.arguments()) {
+        for (ScriptArgument argument : directive.arguments()) {
             for (String group : argument.values()) {
-                groups.put(Scan.unsigned(argument.key()), Scan.unsigned(group));
+                groups.put(ScriptArgumentParser.unsigned(argument.key()), ScriptArgumentParser.unsigned(group));
             }
         }
         firstNode(directive).raft.assignCommitGroups(groups);
     }
 
-    private void tune(Directive directive) {
+    private void tune(ScriptDirective directive) {
         RawNode raft = firstNode(directive).raft;
-        for (Argument argument : directive.arguments()) {
+        for (ScriptArgument argument : directive.arguments()) {
             for (String value : argument.values()) {
                 switch (argument.key()) {
-                    case "batch-append" -> raft.setBatchAppend(Scan.truth(value));
-                    case "checkquorum" -> raft.setCheckQuorum(Scan.truth(value));
-                    case "group-commit" -> raft.setGroupCommit(Scan.truth(value));
+                    case "batch-append" -> raft.setBatchAppend(ScriptArgumentParser.truth(value));
+                    case "checkquorum" -> raft.setCheckQuorum(ScriptArgumentParser.truth(value));
+                    case "group-commit" -> raft.setGroupCommit(ScriptArgumentParser.truth(value));
                     case "max-committed-size-per-ready" -> raft.setMaxCommittedSizePerReady(size(value));
-                    case "max-unpersisted-apply" -> raft.setMaxUnpersistedApply(Scan.index(value));
-                    case "priority" -> raft.setPriority(Scan.unsigned(value));
-                    case "skip-broadcast-commit" -> raft.setSkipBroadcastCommit(Scan.truth(value));
-                    default -> throw new MisuseException("%s cannot be tuned", argument.key());
+                    case "max-unpersisted-apply" -> raft.setMaxUnpersistedApply(ScriptArgumentParser.index(value));
+                    case "priority" -> raft.setPriority(ScriptArgumentParser.unsigned(value));
+                    case "skip-broadcast-commit" -> raft.setSkipBroadcastCommit(ScriptArgumentParser.truth(value));
+                    default -> throw new InvalidDirectiveException("%s cannot be tuned", argument.key());
                 }
             }
         }
     }
 
-    private void readIndex(Directive directive) {
+    private void readIndex(ScriptDirective directive) {
         byte[] context = directive.argument(1).key().getBytes(UTF_8);
         firstNode(directive).raft.readIndex(Bytes.of(context));
     }
 
-    private void reportSnapshot(Directive directive) throws CommandException {
+    private void reportSnapshot(ScriptDirective directive) throws CommandException {
         List<ScriptNode> nodes = nodes(directive);
         if (nodes.size() != 2) {
             throw new CommandException(
                     "must specify exactly two node indexes: node on which to report, and receiver of the snapshot");
         }
-        boolean failed = Scan.truth(directive.value("failed"));
+        boolean failed = ScriptArgumentParser.truth(directive.value("failed"));
         nodes.get(0).raft.reportSnapshot(nodes.get(1).id, failed);
     }
 
-    private void reportUnreachable(Directive directive) throws CommandException {
+    private void reportUnreachable(ScriptDirective directive) throws CommandException {
         List<ScriptNode> nodes = nodes(directive);
         if (nodes.size() != 2) {
             throw new CommandException(
@@ -355,7 +362,7 @@ final class InteractionScript implements ScriptLanguage {
         nodes.get(0).raft.reportUnreachable(nodes.get(1).id);
     }
 
-    private void sendSnapshot(Directive directive) throws CommandException {
+    private void sendSnapshot(ScriptDirective directive) throws CommandException {
         List<ScriptNode> nodes = nodes(directive);
         if (nodes.size() != 2) {
             throw new CommandException("must specify exactly two node indexes: sender and receiver");
@@ -363,18 +370,18 @@ final class InteractionScript implements ScriptLanguage {
         environment.sendSnapshot(nodes.get(0), nodes.get(1));
     }
 
-    private void setElectionTimeout(Directive directive) {
-        int ticks = Scan.integer(directive.value("timeout"));
+    private void setElectionTimeout(ScriptDirective directive) {
+        int ticks = ScriptArgumentParser.integer(directive.value("timeout"));
         if (ticks == 0) {
-            throw new MisuseException("an election timeout has at least one tick");
+            throw new InvalidDirectiveException("an election timeout has at least one tick");
         }
         firstNode(directive).raft.setElectionTimeout(ticks);
     }
 
-    private void stabilize(Directive directive) throws CommandException {
+    private void stabilize(ScriptDirective directive) throws CommandException {
         List<ScriptNode> chosen = nodes(directive);
         log.keepingLevel(() -> {
-            for (Argument argument : directive.arguments()) {
+            for (ScriptArgument argument : directive.arguments()) {
                 for (String value : argument.values()) {
                     if (argument.key().equals("log-level")) {
                         log.setLevel(value);
@@ -385,16 +392,16 @@ final class InteractionScript implements ScriptLanguage {
         });
     }
 
-    private void tick(Directive directive, int ticks) {
+    private void tick(ScriptDirective directive, int ticks) {
         ScriptNode node = firstNode(directive);
         for (int i = 0; i < ticks; i++) {
             node.raft.tick();
         }
     }
 
-    private void transferLeadership(Directive directive) {
-        ScriptNode from = environment.node(Scan.unsigned(directive.value("from")));
-        ScriptNode to = environment.node(Scan.unsigned(directive.value("to")));
+    private void transferLeadership(ScriptDirective directive) {
+        ScriptNode from = environment.node(ScriptArgumentParser.unsigned(directive.value("from")));
+        ScriptNode to = environment.node(ScriptArgumentParser.unsigned(directive.value("to")));
         from.raft.transferLeader(to.id);
     }
 
@@ -407,7 +414,7 @@ final class InteractionScript implements ScriptLanguage {
      * Runs an action on each node that the command names. If there are several, each node's output is indented under a
      * heading.
      */
-    private void each(Directive directive, String doing, NodeAction action) throws CommandException {
+    private void each(ScriptDirective directive, String doing, NodeAction action) throws CommandException {
         List<ScriptNode> nodes = nodes(directive);
         if (nodes.size() == 1) {
             action.run(nodes.get(0));
@@ -419,16 +426,17 @@ final class InteractionScript implements ScriptLanguage {
         }
     }
 
-    private ScriptNode firstNode(Directive directive) {
-        return environment.node(Scan.unsigned(directive.argument(0).key()));
+    private ScriptNode firstNode(ScriptDirective directive) {
+        return environment.node(
+                ScriptArgumentParser.unsigned(directive.argument(0).key()));
     }
 
     /** Returns the nodes whose IDs are listed in a script command, in the order in which they are listed. */
-    private List<ScriptNode> nodes(Directive directive) {
+    private List<ScriptNode> nodes(ScriptDirective directive) {
         List<ScriptNode> nodes = new ArrayList<>();
-        for (Argument argument : directive.arguments()) {
+        for (ScriptArgument argument : directive.arguments()) {
             if (argument.isWord()) {
-                nodes.add(environment.node(Scan.unsigned(argument.key())));
+                nodes.add(environment.node(ScriptArgumentParser.unsigned(argument.key())));
             }
         }
         return nodes;

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * <p>Each result is computed in several equivalent ways. If they disagree, the differing result is printed too, which
  * fails the script.
  */
-final class QuorumScript implements ScriptLanguage {
+final class QuorumScript implements ScriptInterpreter {
     /** The commands that identify a script as written in this language. */
     static final Set<String> COMMANDS = Set.of("committed", "vote");
 
@@ -31,7 +31,7 @@ final class QuorumScript implements ScriptLanguage {
     private static final long NO = 1;
 
     @Override
-    public String run(Directive directive) {
+    public String run(ScriptDirective directive) {
         return new Question(directive).answer();
     }
 
@@ -44,27 +44,27 @@ final class QuorumScript implements ScriptLanguage {
         private final List<Long> votes = new ArrayList<>();
         private boolean joint;
 
-        Question(Directive directive) {
+        Question(ScriptDirective directive) {
             command = directive.command();
-            for (Argument argument : directive.arguments()) {
+            for (ScriptArgument argument : directive.arguments()) {
                 for (String value : argument.values()) {
                     switch (argument.key()) {
-                        case "cfg" -> ids.add(Scan.unsigned(value));
+                        case "cfg" -> ids.add(ScriptArgumentParser.unsigned(value));
                         case "cfgj" -> addJoint(argument, value);
                         case "idx" -> indexes.add(index(value));
                         case "votes" -> votes.add(vote(value));
-                        default -> throw new MisuseException("unknown arg %s", argument.key());
+                        default -> throw new InvalidDirectiveException("unknown arg %s", argument.key());
                     }
                 }
             }
         }
 
-        private void addJoint(Argument argument, String value) {
+        private void addJoint(ScriptArgument argument, String value) {
             joint = true;
             if (!value.equals("zero")) {
-                jointIds.add(Scan.unsigned(value));
+                jointIds.add(ScriptArgumentParser.unsigned(value));
             } else if (argument.values().size() != 1) {
-                throw new MisuseException("cannot mix 'zero' into configuration");
+                throw new InvalidDirectiveException("cannot mix 'zero' into configuration");
             }
         }
 
@@ -72,9 +72,9 @@ final class QuorumScript implements ScriptLanguage {
             if (value.equals("_")) {
                 return 0;
             }
-            long index = Scan.index(value);
+            long index = ScriptArgumentParser.index(value);
             if (index == 0) {
-                throw new MisuseException("cannot use 0 as idx, it stands for _");
+                throw new InvalidDirectiveException("cannot use 0 as idx, it stands for _");
             }
             return index;
         }
@@ -84,7 +84,7 @@ final class QuorumScript implements ScriptLanguage {
                 case "y" -> YES;
                 case "n" -> NO;
                 case "_" -> 0;
-                default -> throw new MisuseException("unknown vote: %s", value);
+                default -> throw new InvalidDirectiveException("unknown vote: %s", value);
             };
         }
 
@@ -99,7 +99,7 @@ final class QuorumScript implements ScriptLanguage {
             return switch (command) {
                 case "committed" -> committed(one, other, new Acked(byVoter(values)));
                 case "vote" -> vote(one, other, byVoter(values));
-                default -> throw new MisuseException("unknown command: %s", command);
+                default -> throw new InvalidDirectiveException("unknown command: %s", command);
             };
         }
 

@@ -44,14 +44,14 @@ public final class ScriptRunner {
      * @param file the file name that identifies the script in the result; the file is not read
      */
     public static ScriptResult run(Path file, String text) {
-        List<Directive> directives;
+        List<ScriptDirective> directives;
         try {
-            directives = DataDriven.parse(file.toString(), text);
-        } catch (GrammarException e) {
+            directives = DataDrivenScriptParser.parse(file.toString(), text);
+        } catch (ScriptSyntaxException e) {
             return new ScriptResult.Broken(file, e.line(), e.reason());
         }
-        ScriptLanguage language = languageOf(directives);
-        for (Directive directive : directives) {
+        ScriptInterpreter language = languageOf(directives);
+        for (ScriptDirective directive : directives) {
             String actual;
             try {
                 actual = language.run(directive);
@@ -68,8 +68,8 @@ public final class ScriptRunner {
         return new ScriptResult.Passed(file);
     }
 
-    private static ScriptLanguage languageOf(List<Directive> directives) {
-        for (Directive directive : directives) {
+    private static ScriptInterpreter languageOf(List<ScriptDirective> directives) {
+        for (ScriptDirective directive : directives) {
             if (QuorumScript.COMMANDS.contains(directive.command())) {
                 return new QuorumScript();
             }
@@ -81,7 +81,7 @@ public final class ScriptRunner {
     }
 
     private static String reason(RuntimeException e) {
-        if (e instanceof MisuseException || e instanceof IllegalArgumentException) {
+        if (e instanceof InvalidDirectiveException || e instanceof IllegalArgumentException) {
             return String.valueOf(e.getMessage());
         }
         StackTraceElement[] trace = e.getStackTrace();
@@ -89,7 +89,7 @@ public final class ScriptRunner {
         return e instanceof Check.BrokenInvariantException ? "broken invariant: " + e.getMessage() : e + place;
     }
 
-    private static ScriptResult difference(Path file, Directive directive, String actual) {
+    private static ScriptResult difference(Path file, ScriptDirective directive, String actual) {
         // Each output is empty or ends in a line feed, so the last element after splitting is always empty and marks
         // the end.
         String[] expectedLines = directive.expected().split("\n", -1);

@@ -1,13 +1,13 @@
 package dev.coracle.sim.mutants;
 
-import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.contracts.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** The core, the node and what surrounds them in the tests once more, some of it compiled anew from changed sources. */
-final class CoreCopy extends ProjectCopy {
+final class CoreCopy extends MutatingClassLoader {
     static final Path CORE_TESTS = testClasses("core");
     static final Path NODE_TESTS = testClasses("node");
     static final Path SIM_TESTS = testClasses("sim");

@@ -1019,13 +1019,13 @@ final class Mutants {
             node(
                     "a node campaigns whose disk hangs",
                     "docs/internals/log.md",
-                    "internal/loop/Loop.java",
+                    "internal/loop/RaftEventLoop.java",
                     "(!writes.diskHangs() && log.readFailure() == null)",
                     "ticks.now() > 0"),
             node(
                     "heartbeats wait behind appends for a disk that hangs",
                     "docs/internals/log.md",
-                    "internal/loop/MessageIntake.java",
+                    "internal/loop/IncomingMessageHandler.java",
                     "message instanceof Message.Append && !writes.hasRoomForEntries()",
                     "!writes.hasRoom()"));
 

@@ -2,8 +2,8 @@ package dev.coracle.sim.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.EnumMap;
@@ -38,7 +38,7 @@ class PlantedBugsTest {
     /** A bug that makes a finder run for ever fails after this long; its thread is lost. At the lowest priority, a sound run can take many minutes. */
     private static final long LIMIT_MINUTES = 45;
 
-    private static final KnownFinds KNOWN = new KnownFinds("sim");
+    private static final MutantDetectionHints KNOWN = new MutantDetectionHints("sim");
     private static final Map<Mutant, Future<Map<String, String>>> HUNTS = new LinkedHashMap<>();
     private static final Map<Mutants.Scope, Future<Map<String, String>>> CONTROLS = new EnumMap<>(Mutants.Scope.class);
     private static final Map<Mutant, Map<String, String>> FOUND = new HashMap<>();
@@ -57,7 +57,7 @@ class PlantedBugsTest {
         }
         for (Mutants.Group group : Mutants.GROUPS) {
             for (Mutant mutant : group.mutants()) {
-                if (KnownFinds.isHunted(mutant)) {
+                if (MutantDetectionHints.isHunted(mutant)) {
                     HUNTS.put(mutant, threads.submit(() -> hunt(mutant, Finders.of(group.scope()))));
                 }
             }

@@ -42,13 +42,13 @@ public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.In
 
     @Override
     public List<V> initial() {
-        return Chain.empty();
+        return PersistentList.empty();
     }
 
     @Override
     public Next<List<V>, @Nullable List<V>> next(List<V> state, Input<V> input) {
         if (input instanceof Append<V> append) {
-            return new Next<>(((Chain<V>) state).with(append.element), null);
+            return new Next<>(((PersistentList<V>) state).with(append.element), null);
         }
         return new Next<>(state, state);
     }
@@ -71,8 +71,8 @@ public final class AppendOnlyList<V> implements Model<List<V>, AppendOnlyList.In
                 longest = output;
             }
         }
-        Chain.Prefix<V> order = new Chain.Prefix<>(longest);
-        return state -> order.fits((Chain<V>) state);
+        PersistentList.Prefix<V> order = new PersistentList.Prefix<>(longest);
+        return state -> order.fits((PersistentList<V>) state);
     }
 
     @Override

@@ -60,24 +60,27 @@ public final class LinearizabilityChecker {
         long configurations = 0;
         for (Map.Entry<Object, List<Operation<I, O>>> part :
                 partitions(model, history).entrySet()) {
-            List<Effect<I, O>> effects = Effect.of(part.getValue());
-            Search<S, I, O> search = new Search<>(
+            List<OperationWithRetries<I, O>> effects = OperationWithRetries.of(part.getValue());
+            LinearizationSearch<S, I, O> search = new LinearizationSearch<>(
                     model,
-                    effects.stream().filter(Effect::isRequired).toList(),
+                    effects.stream().filter(OperationWithRetries::isRequired).toList(),
                     effects.stream().filter(effect -> !effect.isRequired()).toList(),
                     Collections.singleton(model.initial()),
                     maxConfigurations);
-            Search.Ending ending = search.run();
+            LinearizationSearch.Ending ending = search.run();
             configurations += search.configurations();
             switch (ending) {
                 case ORDERED ->
                     orders.put(
                             part.getKey(),
-                            search.order().stream().map(Effect::representative).toList());
+                            search.order().stream()
+                                    .map(OperationWithRetries::representative)
+                                    .toList());
                 case LIMITED ->
                     givenUp.add(part.getKey() + " (" + part.getValue().size() + " operations)");
                 case IMPOSSIBLE -> {
-                    WrongPart<I, O> wrong = new Shrinker<>(model, search).wrongPart(part.getKey(), part.getValue());
+                    WrongPart<I, O> wrong =
+                            new FailingHistoryShrinker<>(model, search).wrongPart(part.getKey(), part.getValue());
                     return new CheckResult<>(Verdict.NOT_LINEARIZABLE, orders, wrong, configurations, wrong.toString());
                 }
             }

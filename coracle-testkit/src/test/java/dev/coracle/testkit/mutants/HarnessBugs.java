@@ -62,7 +62,7 @@ final class HarnessBugs {
             new Mutant(
                     "what a process left in the cache counts as durable",
                     DURABLE,
-                    "wal/WalOpening.java",
+                    "wal/WalOpener.java",
                     "rewrite(last.file(), own != null && own.segment().equals(last.name()) ? own.offset() : 0, records.end());",
                     ""),
             new Mutant(
@@ -92,13 +92,13 @@ final class HarnessBugs {
             new Mutant(
                     "a torn tail is not cut",
                     KEPT,
-                    "wal/WalOpening.java",
+                    "wal/WalOpener.java",
                     "if (tail != null) {\n            cutTail",
                     "if (tail != null && tail.bytes() < 0) {\n            cutTail"),
             new Mutant(
                     "damage below the last known sync is cut as a torn tail",
                     KEPT,
-                    "wal/ChainReader.java",
+                    "wal/MultiSegmentReader.java",
                     "if (mark == null || markFound != MarkFound.NOT_YET || markedSegment < 0) {",
                     "if (mark != null || markFound != MarkFound.NOT_YET || markedSegment < 0) {"),
             new Mutant(
@@ -135,8 +135,8 @@ final class HarnessBugs {
                     "the log knows a snapshot of what it does not know to be committed",
                     KEPT,
                     "node/internal/storage/OutstandingWrites.java",
-                    "new WriteWork.Record(snapshot, next)",
-                    "new WriteWork.Record(snapshot, HardState.EMPTY)"),
+                    "new LogWriteTask.Record(snapshot, next)",
+                    "new LogWriteTask.Record(snapshot, HardState.EMPTY)"),
             new Mutant(
                     "the file that says who the node is is not synced",
                     KEPT,
@@ -146,14 +146,14 @@ final class HarnessBugs {
             new Mutant(
                     "an entry that timed out in the log was certainly not done",
                     ONCE,
-                    "node/internal/request/OpenRequests.java",
-                    "expiredCount++;\n        boolean inLog = request instanceof Request.Replicated<?> replicated && replicated.index() > 0;",
+                    "node/internal/request/InFlightRequestTracker.java",
+                    "expiredCount++;\n        boolean inLog = request instanceof NodeRequest.Replicated<?> replicated && replicated.index() > 0;",
                     "expiredCount++;\n        boolean inLog = false;"),
             new Mutant(
                     "an entry in the log of a node that stops was certainly not done",
                     ONCE,
-                    "node/internal/request/OpenRequests.java",
-                    "wheel.forEach(request -> {\n            boolean inLog = request instanceof Request.Replicated<?> replicated && replicated.index() > 0;",
+                    "node/internal/request/InFlightRequestTracker.java",
+                    "wheel.forEach(request -> {\n            boolean inLog = request instanceof NodeRequest.Replicated<?> replicated && replicated.index() > 0;",
                     "wheel.forEach(request -> {\n            boolean inLog = false;"),
             new Mutant(
                     "a request is completed by another leader's entry",
@@ -173,7 +173,7 @@ final class HarnessBugs {
                     "node/internal/read/LinearizableReads.java",
                     "(read.leased && lease.isEnabled() ? turnLeaseReads : turnReads).add(read);",
                     "if (nodeState.leader() == id) {\n"
-                            + "            applier.add(new ApplyWork.Reads(List.of(read)));\n"
+                            + "            applier.add(new StateMachineTask.Reads(List.of(read)));\n"
                             + "        } else {\n"
                             + "            turnReads.add(read);\n"
                             + "        }"),
@@ -186,19 +186,19 @@ final class HarnessBugs {
             new Mutant(
                     "a snapshot is taken under the index before",
                     SAME,
-                    "node/internal/apply/Applier.java",
+                    "node/internal/apply/StateMachineApplier.java",
                     "new SnapshotMetadata(appliedIndex, appliedTerm, configuration);",
                     "new SnapshotMetadata(Math.max(1, appliedIndex - 1), appliedTerm, configuration);"),
             new Mutant(
                     "a snapshot is restored under the index before",
                     SAME,
-                    "node/internal/apply/Applier.java",
+                    "node/internal/apply/StateMachineApplier.java",
                     "appliedIndex = metadata.index();",
                     "appliedIndex = metadata.index() - 1;"),
             new Mutant(
                     "a restored snapshot's configuration is forgotten",
                     SAME,
-                    "node/internal/apply/Applier.java",
+                    "node/internal/apply/StateMachineApplier.java",
                     "        configuration = metadata.confState();\n",
                     ""),
             new Mutant(
@@ -252,13 +252,13 @@ final class HarnessBugs {
             new Mutant(
                     "requests outlive their deadlines",
                     ENDS,
-                    "node/internal/request/OpenRequests.java",
+                    "node/internal/request/InFlightRequestTracker.java",
                     "        wheel.expire(nowNanos, expire);\n",
                     ""),
             new Mutant(
                     "an entry that a snapshot has swallowed is lost",
                     ONCE,
-                    "node/internal/request/OpenRequests.java",
+                    "node/internal/request/InFlightRequestTracker.java",
                     "Failure.Kind.UNKNOWN,\n                        nodeState.leader(),\n                        \"a snapshot replaced",
                     "Failure.Kind.LOST,\n                        nodeState.leader(),\n                        \"a snapshot replaced"),
             new Mutant(
@@ -270,7 +270,7 @@ final class HarnessBugs {
             new Mutant(
                     "the unanswered commands of a bundle that was cut were not sent",
                     ONCE,
-                    "transport/grpc/internal/bundles/Call.java",
+                    "transport/grpc/internal/bundles/OutgoingRequest.java",
                     "return state != WITHDRAWN;",
                     "return state != WITHDRAWN && position == 0;"),
             new Mutant(
@@ -354,7 +354,7 @@ final class HarnessBugs {
             new Mutant(
                     "recovery trusts a commit index that is two changes behind",
                     KEPT,
-                    "node/internal/storage/Recovery.java",
+                    "node/internal/storage/StartupLogRecovery.java",
                     "proven = lastChange;",
                     "proven = stored;"),
             new Mutant(
@@ -378,7 +378,7 @@ final class HarnessBugs {
             new Mutant(
                     "a connection stays where a stale name has led it",
                     SERVES,
-                    "transport/grpc/internal/dial/NameWatch.java",
+                    "transport/grpc/internal/dial/DnsChangeDetector.java",
                     "onMoved.accept(connection.address);",
                     ""),
             new Mutant(
@@ -402,7 +402,7 @@ final class HarnessBugs {
             new Mutant(
                     "a leader stays although its state machine hangs",
                     SERVES,
-                    "node/internal/loop/Loop.java",
+                    "node/internal/loop/RaftEventLoop.java",
                     "fault == null ? commitStalls.fault() : fault",
                     "commitStalls.fault()"),
             new Mutant(

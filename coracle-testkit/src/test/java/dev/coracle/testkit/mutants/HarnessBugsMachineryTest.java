@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.contracts.mutants.MutatingClassLoader;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -45,7 +45,8 @@ class HarnessBugsMachineryTest {
                 BankBugs.ALL,
                 PlacementBugs.ALL)) {
             for (Mutant mutant : list) {
-                assertThat(mutant.plantIn(ProjectCopy.source(mutant.file()))).isNotEmpty();
+                assertThat(mutant.plantIn(MutatingClassLoader.source(mutant.file())))
+                        .isNotEmpty();
                 assertThat(names.add(mutant.name())).as(mutant.name()).isTrue();
             }
         }

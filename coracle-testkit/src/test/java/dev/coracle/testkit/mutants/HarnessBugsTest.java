@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.HashMap;
@@ -53,7 +53,7 @@ class HarnessBugsTest {
 
     private static final List<Mutant> BUGS = (ELUSIVE ? HarnessBugs.ELUSIVE : HarnessBugs.ALL)
             .stream()
-                    .filter(KnownFinds::isHunted)
+                    .filter(MutantDetectionHints::isHunted)
                     .filter(bug -> ONLY.matcher(bug.name()).find())
                     .toList();
 

@@ -1,14 +1,14 @@
 package dev.coracle.testkit.mutants;
 
 import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.contracts.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** The report of {@link HarnessBugsTest}, in {@code coracle-testkit/target/harness-bugs.md}. */
 final class HarnessDocument {
-    static final Path FILE = ProjectCopy.root().resolve("coracle-testkit/target/harness-bugs.md");
+    static final Path FILE = MutatingClassLoader.root().resolve("coracle-testkit/target/harness-bugs.md");
 
     private static final String HEAD = """
             # Bugs that the simulation finds

@@ -1,8 +1,8 @@
 package dev.coracle.testkit.mutants;
 
-import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
-import dev.coracle.contracts.mutants.ProjectCopy;
+import dev.coracle.contracts.mutants.MutantDetectionHints;
+import dev.coracle.contracts.mutants.MutatingClassLoader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,13 +19,13 @@ import java.util.stream.Stream;
  */
 final class HarnessHunt {
     private static final List<Path> FOLDERS = Stream.concat(
-                    ProjectCopy.mainClasses(
+                    MutatingClassLoader.mainClasses(
                             "core", "codec", "node", "wal", "transport-grpc", "framework", "sim", "store", "testkit")
                             .stream(),
-                    Stream.of(ProjectCopy.testClasses("testkit")))
+                    Stream.of(MutatingClassLoader.testClasses("testkit")))
             .toList();
 
-    private static final KnownFinds KNOWN = new KnownFinds("testkit");
+    private static final MutantDetectionHints KNOWN = new MutantDetectionHints("testkit");
 
     private HarnessHunt() {}
 
@@ -48,7 +48,7 @@ final class HarnessHunt {
     }
 
     private static Optional<Found> hunt(Mutant mutant, int seeds, Predicate<String> counts) throws Exception {
-        Map<String, String> planted = Map.of(mutant.file(), mutant.plantIn(ProjectCopy.source(mutant.file())));
+        Map<String, String> planted = Map.of(mutant.file(), mutant.plantIn(MutatingClassLoader.source(mutant.file())));
         List<Long> known = KNOWN.placeOf(mutant).stream().map(Long::valueOf).toList();
         LongStream others = LongStream.rangeClosed(1, seeds).filter(seed -> !known.contains(seed));
         Optional<Found> found = search(
@@ -66,7 +66,7 @@ final class HarnessHunt {
     static Optional<Found> withoutABug(Set<String> files, int seeds) throws Exception {
         Map<String, String> sources = new TreeMap<>();
         for (String file : files) {
-            sources.put(file, ProjectCopy.source(file));
+            sources.put(file, MutatingClassLoader.source(file));
         }
         return search(
                 sources,
@@ -78,8 +78,8 @@ final class HarnessHunt {
     private static Optional<Found> search(
             Map<String, String> sources, LongStream seeds, Predicate<String> counts, String kind) throws Exception {
 
-        Map<String, byte[]> changed = ProjectCopy.compile(FOLDERS, sources);
-        try (ProjectCopy copy = new ProjectCopy(FOLDERS, changed)) {
+        Map<String, byte[]> changed = MutatingClassLoader.compile(FOLDERS, sources);
+        try (MutatingClassLoader copy = new MutatingClassLoader(FOLDERS, changed)) {
             for (var each = seeds.iterator(); each.hasNext(); ) {
                 long seed = each.nextLong();
                 String invariant = String.valueOf(copy.call("testkit.mutants.SeedWorld", "run", seed, kind));
@@ -116,9 +116,9 @@ final class HarnessHunt {
      * Fails unless the runs have loaded the recompiled classes. Otherwise their result says nothing about those
      * classes.
      */
-    private static void requireLoaded(ProjectCopy copy, Set<String> files) {
+    private static void requireLoaded(MutatingClassLoader copy, Set<String> files) {
         for (String file : files) {
-            if (!copy.hasLoadedChanged(ProjectCopy.className(file))) {
+            if (!copy.hasLoadedChanged(MutatingClassLoader.className(file))) {
                 throw new AssertionError("no seed loaded " + file);
             }
         }

@@ -9,25 +9,25 @@ final class HostBugs {
             new Mutant(
                     "the journal is not synced",
                     "DURABLE_BEFORE_SAID",
-                    "wal/shared/Journal.java",
+                    "wal/shared/SharedJournal.java",
                     "                wal.sync();\n",
                     "                wal.makeRoom(walGroup, 0);\n"),
             new Mutant(
                     "a summary names entries that were not synced",
                     "NOTHING_FORGOTTEN",
-                    "wal/shared/EntryFiles.java",
+                    "wal/shared/EntryFileStore.java",
                     "file.sync();",
                     ""),
             new Mutant(
                     "a summary names a file whose directory was not synced",
                     "NOTHING_FORGOTTEN",
-                    "wal/shared/EntryFiles.java",
+                    "wal/shared/EntryFileStore.java",
                     "disk.syncDirectory(directoryOf(key));",
                     ""),
             new Mutant(
                     "the replay of the journal loses votes",
                     "NEVER_BACK",
-                    "wal/shared/JournalRecords.java",
+                    "wal/shared/JournalRecordCodec.java",
                     "group.append(0, in.state(), List.of());",
                     "in.state();"),
             new Mutant(

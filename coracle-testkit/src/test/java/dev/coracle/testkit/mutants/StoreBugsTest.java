@@ -2,8 +2,8 @@ package dev.coracle.testkit.mutants;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.coracle.contracts.mutants.KnownFinds;
 import dev.coracle.contracts.mutants.Mutant;
+import dev.coracle.contracts.mutants.MutantDetectionHints;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -20,7 +20,7 @@ class StoreBugsTest {
     @TestFactory
     Stream<DynamicTest> isFoundByItsInvariant() {
         return StoreBugs.ALL.stream()
-                .filter(KnownFinds::isHunted)
+                .filter(MutantDetectionHints::isHunted)
                 .map(bug -> DynamicTest.dynamicTest(bug.name(), () -> requireFound(bug)));
     }
 

@@ -1,9 +1,9 @@
 package dev.coracle.transport.grpc;
 
-import dev.coracle.transport.grpc.internal.calls.CallClient;
+import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
-import dev.coracle.transport.grpc.internal.port.RequestShare;
-import dev.coracle.transport.grpc.internal.support.CallerThreads;
+import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
+import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import io.grpc.ChannelCredentials;
 import java.io.IOException;
@@ -23,7 +23,7 @@ public final class GrpcClient implements AutoCloseable {
     /** How long {@link #close} waits for each of its steps. */
     private static final long CLOSE_MILLIS = 500;
 
-    final CallClient calls;
+    final RpcClient calls;
     private final long from;
     private final long clusterId;
 
@@ -31,11 +31,11 @@ public final class GrpcClient implements AutoCloseable {
      * The part of a host's limit on in-flight requests that this client may use. Null unless this client belongs to one
      * of the Raft groups on a multi-group host.
      */
-    private final @Nullable RequestShare share;
+    private final @Nullable GroupRequestQuota share;
 
     private final Runnable onClose;
 
-    GrpcClient(CallClient calls, long from, long clusterId, @Nullable RequestShare share, Runnable onClose) {
+    GrpcClient(RpcClient calls, long from, long clusterId, @Nullable GroupRequestQuota share, Runnable onClose) {
         this.calls = calls;
         this.from = from;
         this.share = share;
@@ -75,7 +75,7 @@ public final class GrpcClient implements AutoCloseable {
             throw new IllegalArgumentException("maxCalls: " + maxCalls + " must be greater than 0");
         }
         try {
-            return CallerThreads.open(() -> create(clusterId, clusterKind, credentials, maxCalls));
+            return ClassLoaderLeakGuard.open(() -> create(clusterId, clusterKind, credentials, maxCalls));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -86,12 +86,12 @@ public final class GrpcClient implements AutoCloseable {
         NetworkThreads threads = NetworkThreads.ofClient();
         Dialer dialer;
         try {
-            dialer = new Dialer(credentials, threads, maxFrameBytes, CallClient.MAX_CONNECTIONS);
+            dialer = new Dialer(credentials, threads, maxFrameBytes, RpcClient.MAX_CONNECTIONS);
         } catch (RuntimeException | LinkageError e) {
             threads.close(CLOSE_MILLIS);
             throw e;
         }
-        CallClient calls = new CallClient(threads, dialer, clusterKind, maxFrameBytes, maxCalls);
+        RpcClient calls = new RpcClient(threads, dialer, clusterKind, maxFrameBytes, maxCalls);
         return new GrpcClient(calls, 0, clusterId, null, () -> {
             calls.closeStreams();
             dialer.close(CLOSE_MILLIS);
@@ -163,6 +163,6 @@ public final class GrpcClient implements AutoCloseable {
     /** Aborts all in-flight requests and stops this client's threads. Later calls have no effect. */
     @Override
     public void close() {
-        CallerThreads.run(onClose);
+        ClassLoaderLeakGuard.run(onClose);
     }
 }

@@ -4,38 +4,38 @@ import dev.coracle.codec.Dialect;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
 import dev.coracle.node.Transport.Inbound;
-import dev.coracle.node.transport.DaemonThreads;
+import dev.coracle.node.transport.DaemonThreadFactory;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.node.transport.Waiting;
+import dev.coracle.node.transport.TerminationWaiter;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
-import dev.coracle.transport.grpc.internal.calls.CallClient;
+import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.local.LocalGroups;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.LocalIdentity;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
-import dev.coracle.transport.grpc.internal.port.RequestShare;
+import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
 import dev.coracle.transport.grpc.internal.raftify.RaftifyLink;
-import dev.coracle.transport.grpc.internal.raftify.RaftifySnapshot;
+import dev.coracle.transport.grpc.internal.raftify.RaftifySnapshotSender;
 import dev.coracle.transport.grpc.internal.server.TransportServer;
+import dev.coracle.transport.grpc.internal.snapshots.ChunkedSnapshotSender;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshot;
 import dev.coracle.transport.grpc.internal.snapshots.OutgoingSnapshots;
-import dev.coracle.transport.grpc.internal.snapshots.StreamedSnapshot;
 import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
-import dev.coracle.transport.grpc.internal.streams.GroupQueues;
 import dev.coracle.transport.grpc.internal.streams.InboundStreams;
-import dev.coracle.transport.grpc.internal.streams.MessageQueue;
+import dev.coracle.transport.grpc.internal.streams.MultiGroupSendQueue;
 import dev.coracle.transport.grpc.internal.streams.PeerLink;
 import dev.coracle.transport.grpc.internal.streams.SendQueue;
-import dev.coracle.transport.grpc.internal.streams.StreamLink;
-import dev.coracle.transport.grpc.internal.support.CallerThreads;
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.streams.SingleGroupSendQueue;
+import dev.coracle.transport.grpc.internal.streams.StreamingPeerLink;
+import dev.coracle.transport.grpc.internal.support.BandwidthLimiter;
+import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
-import dev.coracle.transport.grpc.internal.support.Throttle;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import java.io.IOException;
 import java.time.Duration;
@@ -69,7 +69,7 @@ import org.slf4j.LoggerFactory;
  * all {@linkplain #attach attached} groups over the same connections. Messages are then sent only by {@link #flushAll}.
  */
 public final class GrpcTransport implements Transport {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     /** The timeout for each step of shutting down the transport. A step ends immediately unless something hangs. */
     private static final long CLOSE_MILLIS = 400;
@@ -83,17 +83,17 @@ public final class GrpcTransport implements Transport {
     private static final String NO_LONGER_LEADS = "this node no longer leads";
 
     private final GrpcSettings config;
-    private final Scheduler scheduler = new Scheduler("coracle-net-timer");
-    private final ExecutorService snapshotExecutor = DaemonThreads.pool("coracle-snapshot", SNAPSHOT_THREADS);
+    private final SingleThreadScheduler scheduler = new SingleThreadScheduler("coracle-net-timer");
+    private final ExecutorService snapshotExecutor = DaemonThreadFactory.pool("coracle-snapshot", SNAPSHOT_THREADS);
     final NetworkThreads threads;
     private final Dialer dialer;
-    private final LocalGroups groups;
-    private final LocalGroup root;
+    private final LocalGroupRegistry groups;
+    private final LocalGroupRegistration root;
     private final LocalIdentity identity;
     private final PeerAdmission admission;
     private final InboundStreams streams;
     private final TransferResources outgoingResources;
-    private final CallClient calls;
+    private final RpcClient calls;
     private final GrpcClient client;
     private final TransportServer server;
     private final Map<Long, PeerLink> links = new ConcurrentHashMap<>();
@@ -108,7 +108,7 @@ public final class GrpcTransport implements Transport {
 
     private GrpcTransport(GrpcSettings config) throws IOException {
         this.config = config;
-        groups = new LocalGroups(config);
+        groups = new LocalGroupRegistry(config);
         root = groups.root;
         identity = new LocalIdentity(config);
         admission = new PeerAdmission(config);
@@ -118,7 +118,7 @@ public final class GrpcTransport implements Transport {
         dialer = new Dialer(config.channelCredentials, threads, config.maxFrameBytes, config.maxConnections);
         outgoing = new OutgoingSnapshots(config.maxOutgoingSnapshots);
         outgoingResources = newTransferResources();
-        calls = new CallClient(threads, dialer, config.admission.clusterKind(), config.maxFrameBytes, config.maxCalls);
+        calls = new RpcClient(threads, dialer, config.admission.clusterKind(), config.maxFrameBytes, config.maxCalls);
         client = clientOf(root);
         try {
             server = new TransportServer(
@@ -137,16 +137,19 @@ public final class GrpcTransport implements Transport {
     }
 
     private String name() {
-        return config.admission.isWaiting() ? "the temporary port of a node without an id" : Logs.node(config.id);
+        return config.admission.isWaiting()
+                ? "the temporary port of a node without an id"
+                : TransportLogging.node(config.id);
     }
 
-    private GrpcClient clientOf(LocalGroup group) {
-        return new GrpcClient(calls, group.member, group.clusterId, config.host ? new RequestShare() : null, () -> {});
+    private GrpcClient clientOf(LocalGroupRegistration group) {
+        return new GrpcClient(
+                calls, group.member, group.clusterId, config.host ? new GroupRequestQuota() : null, () -> {});
     }
 
     private TransferResources newTransferResources() {
         return new TransferResources(
-                snapshotExecutor, scheduler, new Throttle(scheduler, config.snapshotBytesPerSecond));
+                snapshotExecutor, scheduler, new BandwidthLimiter(scheduler, config.snapshotBytesPerSecond));
     }
 
     /**
@@ -156,7 +159,7 @@ public final class GrpcTransport implements Transport {
      * @throws IllegalStateException if the application's gRPC libraries are incompatible with each other
      */
     public static GrpcTransport bind(GrpcTransportConfig config) throws IOException {
-        return CallerThreads.open(() -> new GrpcTransport(config.settings));
+        return ClassLoaderLeakGuard.open(() -> new GrpcTransport(config.settings));
     }
 
     /**
@@ -233,7 +236,7 @@ public final class GrpcTransport implements Transport {
         start(root, inbound);
     }
 
-    private static void start(LocalGroup local, Inbound inbound) {
+    private static void start(LocalGroupRegistration local, Inbound inbound) {
         Check.that(!local.inbox.isStarted(), "a transport is started once");
         local.inbox.start(inbound);
     }
@@ -243,7 +246,7 @@ public final class GrpcTransport implements Transport {
         send(root, group, message);
     }
 
-    private void send(LocalGroup local, long group, Message message) {
+    private void send(LocalGroupRegistration local, long group, Message message) {
         Check.that(group == config.group, "this transport carries group %d, not group %d", config.group, group);
         long peer = message.to();
         PeerLink link = links.get(config.nodeOf(peer));
@@ -276,12 +279,12 @@ public final class GrpcTransport implements Transport {
         return cause;
     }
 
-    private OutgoingSnapshot newTransfer(LocalGroup local, Message.InstallSnapshot message, PeerLink link) {
+    private OutgoingSnapshot newTransfer(LocalGroupRegistration local, Message.InstallSnapshot message, PeerLink link) {
         long node = config.nodeOf(message.to());
         Supplier<@Nullable String> address = () -> addresses.get(node);
         return config.dialect == Dialect.RAFT_RS
-                ? new RaftifySnapshot(config, outgoingResources, dialer, local, message, address)
-                : new StreamedSnapshot(
+                ? new RaftifySnapshotSender(config, outgoingResources, dialer, local, message, address)
+                : new ChunkedSnapshotSender(
                         config, outgoingResources, dialer, identity, local, message, address, link::snapshotAddress);
     }
 
@@ -299,9 +302,9 @@ public final class GrpcTransport implements Transport {
         sendNote(root, peer, note);
     }
 
-    private void sendNote(LocalGroup local, long peer, byte[] note) {
+    private void sendNote(LocalGroupRegistration local, long peer, byte[] note) {
         try {
-            if (links.get(config.nodeOf(peer)) instanceof StreamLink link
+            if (links.get(config.nodeOf(peer)) instanceof StreamingPeerLink link
                     && !local.inbox.isClosed()
                     && link.sendNote(local, peer, note)) {
                 dirty.add(link);
@@ -338,21 +341,22 @@ public final class GrpcTransport implements Transport {
      */
     @Override
     public synchronized void setPeer(long id, String address) {
-        HostPort.parse(address, "address of " + Logs.node(id));
+        HostPort.parse(address, "address of " + TransportLogging.node(id));
         admission.add(id);
         if (closed || id == config.id) {
             return;
         }
         addresses.put(id, address);
-        CallerThreads.run(() -> links.computeIfAbsent(id, this::newLink).setAddress(address));
+        ClassLoaderLeakGuard.run(() -> links.computeIfAbsent(id, this::newLink).setAddress(address));
     }
 
     private PeerLink newLink(long id) {
         if (config.dialect == Dialect.RAFT_RS) {
-            return new RaftifyLink(config, new MessageQueue(config, root.inbox, id), scheduler, dialer, id);
+            return new RaftifyLink(config, new SingleGroupSendQueue(config, root.inbox, id), scheduler, dialer, id);
         }
-        SendQueue queue = config.host ? new GroupQueues(config) : new MessageQueue(config, root.inbox, id);
-        return new StreamLink(config, queue, scheduler, dialer, identity, id, () -> streams.sourceOf(id));
+        SendQueue queue =
+                config.host ? new MultiGroupSendQueue(config) : new SingleGroupSendQueue(config, root.inbox, id);
+        return new StreamingPeerLink(config, queue, scheduler, dialer, identity, id, () -> streams.sourceOf(id));
     }
 
     @Override
@@ -362,7 +366,7 @@ public final class GrpcTransport implements Transport {
         if (link != null) {
             link.close();
         }
-        outgoing.cancel(id, Logs.node(id) + " was removed");
+        outgoing.cancel(id, TransportLogging.node(id) + " was removed");
         admission.remove(id);
         streams.refuseIfRemoved(id);
     }
@@ -380,7 +384,7 @@ public final class GrpcTransport implements Transport {
             }
             closed = true;
         }
-        CallerThreads.run(this::shutDown);
+        ClassLoaderLeakGuard.run(this::shutDown);
     }
 
     private void shutDown() {
@@ -402,7 +406,7 @@ public final class GrpcTransport implements Transport {
         // Stop the network threads last, because snapshot tasks that are still running may need them to send a
         // response.
         snapshotExecutor.shutdown();
-        Waiting.upTo(CLOSE_MILLIS, snapshotExecutor::awaitTermination);
+        TerminationWaiter.upTo(CLOSE_MILLIS, snapshotExecutor::awaitTermination);
         threads.close(CLOSE_MILLIS);
         server.closeSockets();
     }
@@ -416,10 +420,10 @@ public final class GrpcTransport implements Transport {
      * cannot accept it immediately.
      */
     public final class Group implements Transport {
-        private final LocalGroup local;
+        private final LocalGroupRegistration local;
         private final GrpcClient groupClient;
 
-        private Group(LocalGroup local) {
+        private Group(LocalGroupRegistration local) {
             this.local = local;
             groupClient = clientOf(local);
         }
@@ -470,7 +474,7 @@ public final class GrpcTransport implements Transport {
         public void close() {
             local.inbox.close();
             links.values().forEach(link -> link.forget(local));
-            CallerThreads.run(() -> {
+            ClassLoaderLeakGuard.run(() -> {
                 outgoing.cancel(local, "its group is closing");
                 server.dropSnapshots(local);
             });

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc;
 
-import static dev.coracle.node.transport.Checks.positive;
-import static dev.coracle.node.transport.Checks.require;
+import static dev.coracle.node.transport.TransportSettingsValidator.positive;
+import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.node.SnapshotStore;
@@ -9,7 +9,7 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.node.transport.TransportSettings;
 import dev.coracle.raft.RandomSource;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.port.ReplyBudget;
+import dev.coracle.transport.grpc.internal.port.ReplyMemoryLimiter;
 import io.grpc.ChannelCredentials;
 import io.grpc.ServerCredentials;
 import java.time.Duration;
@@ -295,7 +295,7 @@ public final class GrpcTransportConfig implements Cloneable {
          */
         public Builder maxAnswerBytes(long value) {
             require(value > 0, "maxAnswerBytes", value, "must be more than 0");
-            settings.replyBudget = new ReplyBudget(value);
+            settings.replyBudget = new ReplyMemoryLimiter(value);
             return this;
         }
 

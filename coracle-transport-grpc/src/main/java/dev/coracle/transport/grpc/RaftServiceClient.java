@@ -12,9 +12,9 @@ import dev.coracle.codec.raftify.ProposeResponse;
 import dev.coracle.codec.raftify.RequestIdArgs;
 import dev.coracle.codec.raftify.RequestIdResponse;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.calls.CallClient;
+import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -24,10 +24,10 @@ import java.util.concurrent.CompletableFuture;
  * when their timeout expires. This class is thread-safe.
  */
 public final class RaftServiceClient {
-    private final CallClient client;
+    private final RpcClient client;
     private final String address;
 
-    RaftServiceClient(CallClient client, String address) {
+    RaftServiceClient(RpcClient client, String address) {
         this.client = client;
         this.address = address;
     }
@@ -59,7 +59,7 @@ public final class RaftServiceClient {
         return client.unary(
                 address,
                 RaftServiceMethods.SEND_MESSAGE,
-                Payload.of(RaftRsCodec.INSTANCE.messages(), message),
+                LazilySerializedPayload.of(RaftRsCodec.INSTANCE.messages(), message),
                 timeout,
                 Empty.CODEC::decode);
     }
@@ -93,7 +93,7 @@ public final class RaftServiceClient {
         return client.unary(
                 address,
                 typed.method(),
-                Payload.of(typed.request(), request),
+                LazilySerializedPayload.of(typed.request(), request),
                 timeout,
                 bytes -> typed.response().decode(bytes));
     }

@@ -8,7 +8,7 @@ import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
-import dev.coracle.transport.grpc.internal.calls.CallClient;
+import dev.coracle.transport.grpc.internal.calls.RpcClient;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
@@ -198,7 +198,7 @@ class CallTest {
         NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
         Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 1 << 20, 1);
         try {
-            CompletableFuture<byte[]> open = new CallClient(threads, dialer, "", 1 << 20, 1)
+            CompletableFuture<byte[]> open = new RpcClient(threads, dialer, "", 1 << 20, 1)
                     .call(0, 77, b.boundAddress(), 1, bytes("x"), LONG, false);
             threads.control.shutdown();
             dialer.close(TimeUnit.SECONDS.toMillis(RecordingInbound.PATIENCE_SECONDS));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.coracle.contracts.MemorySnapshotStore;
 import dev.coracle.contracts.Mutations;
 import dev.coracle.contracts.RecordingInbound;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallHandler.Responder;
@@ -232,7 +232,7 @@ class FramedCallsTest {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
-        Burst.run(2, () -> {
+        FlushBatcher.run(2, () -> {
             for (int kind : new int[] {ECHO, REFUSE, THROW, ECHO}) {
                 calls.add(call(client, address, kind, bytes("x"), LONG));
             }
@@ -358,7 +358,7 @@ class FramedCallsTest {
         String address = node("127.0.0.1:0").boundAddress();
         GrpcClient client = client(address);
         List<CompletableFuture<byte[]>> calls = new ArrayList<>();
-        Burst.run(2, () -> {
+        FlushBatcher.run(2, () -> {
             calls.add(call(client, address, ECHO, bytes("x"), LONG));
             calls.add(call(client, address, BLOCK, bytes("y"), LONG));
         });

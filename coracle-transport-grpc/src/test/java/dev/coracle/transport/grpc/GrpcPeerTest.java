@@ -23,7 +23,7 @@ import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
@@ -92,12 +92,12 @@ class GrpcPeerTest {
         return new Handshake(Handshake.VERSION, CLUSTER, 0, 2, 1002, 1, "");
     }
 
-    private static Payload hello(Handshake handshake) {
-        return Payload.of(HandshakeCodec.INSTANCE, handshake);
+    private static LazilySerializedPayload hello(Handshake handshake) {
+        return LazilySerializedPayload.of(HandshakeCodec.INSTANCE, handshake);
     }
 
-    private static Payload batch(Message... messages) {
-        return Payload.of(BATCHES, new Batch(0, List.of(messages), List.of()));
+    private static LazilySerializedPayload batch(Message... messages) {
+        return LazilySerializedPayload.of(BATCHES, new Batch(0, List.of(messages), List.of()));
     }
 
     /** Records the refusals that a transport hears. */
@@ -146,8 +146,8 @@ class GrpcPeerTest {
         assertThat(messages.end().isOk()).isTrue();
 
         Message.InstallSnapshot install = install(node, 1);
-        RawPeer snapshot =
-                peer(transport, GrpcMethods.SNAPSHOT).send(Payload.of(HEADS, new SnapshotHead(handshake, install, 0)));
+        RawPeer snapshot = peer(transport, GrpcMethods.SNAPSHOT)
+                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, install, 0)));
         assertThat(snapshot.snapshotAnswer().handshake().verdict()).isEqualTo(Verdict.refused(code, text));
     }
 
@@ -268,7 +268,7 @@ class GrpcPeerTest {
                 .isEqualTo(Verdict.ACCEPTED);
     }
 
-    private void assertStreamEnds(Payload afterHandshake, String text) throws Exception {
+    private void assertStreamEnds(LazilySerializedPayload afterHandshake, String text) throws Exception {
         GrpcTransport transport = open(config(1).maxFrameMessages(3), inbound);
         RawPeer peer = peer(transport, GrpcMethods.MESSAGES).send(hello(handshake()));
         peer.answer();
@@ -321,7 +321,7 @@ class GrpcPeerTest {
     @Test
     void aBatchOfAnotherGroupEndsTheStream() throws Exception {
         assertStreamEnds(
-                Payload.of(BATCHES, new Batch(4, List.of(heartbeat(2, 1, 0)), List.of())),
+                LazilySerializedPayload.of(BATCHES, new Batch(4, List.of(heartbeat(2, 1, 0)), List.of())),
                 "Batch.group: 4 differs from the handshake's group 0");
     }
 
@@ -335,12 +335,13 @@ class GrpcPeerTest {
     void tooManyNotesInABatchEndTheStream() throws Exception {
         byte[] note = {1};
         assertStreamEnds(
-                Payload.of(BATCHES, new Batch(0, List.of(), List.of(note, note, note, note))), "more than 3 notes");
+                LazilySerializedPayload.of(BATCHES, new Batch(0, List.of(), List.of(note, note, note, note))),
+                "more than 3 notes");
     }
 
     @Test
     void damagedBytesEndTheStream() throws Exception {
-        assertStreamEnds(Payload.of(new byte[] {0x12, 0x7f, 1}), "Batch.messages");
+        assertStreamEnds(LazilySerializedPayload.of(new byte[] {0x12, 0x7f, 1}), "Batch.messages");
     }
 
     @Test
@@ -428,7 +429,7 @@ class GrpcPeerTest {
 
     private RawPeer announce(GrpcTransport transport, long size) {
         return peer(transport, GrpcMethods.SNAPSHOT)
-                .send(Payload.of(HEADS, new SnapshotHead(handshake(), install(2, 1), size)));
+                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake(), install(2, 1), size)));
     }
 
     private RawPeer snapshot(GrpcTransport transport, long size) throws Exception {
@@ -442,12 +443,12 @@ class GrpcPeerTest {
                 .isEqualTo(new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 1001), data.length, checksum(data)));
     }
 
-    private static Payload chunk(long position, byte... data) {
-        return Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(position, data));
+    private static LazilySerializedPayload chunk(long position, byte... data) {
+        return LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.of(position, data));
     }
 
-    private static Payload end(long position, byte... data) {
-        return Payload.of(SnapshotChunk.CODEC, SnapshotChunk.end(position, checksum(data)));
+    private static LazilySerializedPayload end(long position, byte... data) {
+        return LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.end(position, checksum(data)));
     }
 
     private static long checksum(byte... data) {
@@ -523,7 +524,7 @@ class GrpcPeerTest {
         RawPeer first = snapshot(transport, 2);
         Handshake other = new Handshake(Handshake.VERSION, CLUSTER, 0, 3, 1003, 1, "");
         RawPeer second = peer(transport, GrpcMethods.SNAPSHOT)
-                .send(Payload.of(HEADS, new SnapshotHead(other, install(3, 1), 2)));
+                .send(LazilySerializedPayload.of(HEADS, new SnapshotHead(other, install(3, 1), 2)));
         assertThat(second.end().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         first.send(chunk(0, (byte) 1, (byte) 2)).send(end(2, (byte) 1, (byte) 2));
         assertHolds(first, (byte) 1, (byte) 2);

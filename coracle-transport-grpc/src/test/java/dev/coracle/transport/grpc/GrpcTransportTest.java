@@ -6,7 +6,7 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.contracts.TransportContract;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.Transport;
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -44,7 +44,7 @@ public class GrpcTransportTest extends TransportContract {
 
     @Test
     void theLoggerHasTheNameThatUsersConfigure() {
-        assertThat(Logs.LOGGER_NAME).isEqualTo(GrpcTransport.class.getName());
+        assertThat(TransportLogging.LOGGER_NAME).isEqualTo(GrpcTransport.class.getName());
     }
 
     @Test

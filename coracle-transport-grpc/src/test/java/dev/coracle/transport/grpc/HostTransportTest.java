@@ -15,16 +15,16 @@ import dev.coracle.contracts.RecordingInbound;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.local.LocalGroups;
-import dev.coracle.transport.grpc.internal.streams.GroupQueues;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
+import dev.coracle.transport.grpc.internal.streams.MultiGroupSendQueue;
 import dev.coracle.transport.grpc.internal.streams.SendQueue.Queued;
 import dev.coracle.transport.grpc.internal.wire.Batch;
-import dev.coracle.transport.grpc.internal.wire.Batches;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.grpc.internal.wire.MultiGroupBatchCodec;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import java.io.IOException;
 import java.time.Duration;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 @Tag("jdk")
 class HostTransportTest {
     private static final Duration PATIENCE = Duration.ofSeconds(RecordingInbound.PATIENCE_SECONDS);
-    private static final Batches FRAMES = new Batches(EtcdCodec.INSTANCE.messages(), 1_000);
+    private static final MultiGroupBatchCodec FRAMES = new MultiGroupBatchCodec(EtcdCodec.INSTANCE.messages(), 1_000);
     private static final byte[] NOTE = {'n'};
     private static final int HELD = 1;
 
@@ -144,8 +144,9 @@ class HostTransportTest {
         Host a = new Host(1);
         Replica replica = a.attach(7);
         try (RawPeer peer = new RawPeer(a.transport.boundAddress(), GrpcMethods.MESSAGES)) {
-            peer.send(Payload.of(HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, -1, 2, 1002, 1, "")))
-                    .send(Payload.of(
+            peer.send(LazilySerializedPayload.of(
+                            HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, -1, 2, 1002, 1, "")))
+                    .send(LazilySerializedPayload.of(
                             FRAMES,
                             List.of(new Batch(7, List.of(heartbeat(member(7, 3), member(7, 1), 1)), List.of()))));
             assertThat(peer.end().getDescription()).endsWith("is not the sender 2");
@@ -158,7 +159,8 @@ class HostTransportTest {
         Host a = new Host(1);
         a.attach(7);
         try (RawPeer peer = new RawPeer(a.transport.boundAddress(), GrpcMethods.CALL)) {
-            peer.send(Payload.of(CallRequest.CODEC, new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY)))
+            peer.send(LazilySerializedPayload.of(
+                            CallRequest.CODEC, new CallRequest(1007, member(7, 0), 0, Bytes.EMPTY)))
                     .finish();
             assertThat(peer.end().getDescription()).endsWith("have the id of a host as its lower half");
         }
@@ -170,8 +172,10 @@ class HostTransportTest {
         Host single = new Host(2, config(2).host(false));
         try (RawPeer toHost = new RawPeer(host.transport.boundAddress(), GrpcMethods.MESSAGES);
                 RawPeer toSingle = new RawPeer(single.transport.boundAddress(), GrpcMethods.MESSAGES)) {
-            toHost.send(Payload.of(HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, 0, 2, 1002, 1, "")));
-            toSingle.send(Payload.of(HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER + 1, -1, 1, 1001, 2, "")));
+            toHost.send(
+                    LazilySerializedPayload.of(HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER, 0, 2, 1002, 1, "")));
+            toSingle.send(LazilySerializedPayload.of(
+                    HandshakeCodec.INSTANCE, new Handshake(1, CLUSTER + 1, -1, 1, 1001, 2, "")));
             assertThat(toHost.answer().verdict().text()).contains("the caller is a single member");
             assertThat(toSingle.answer().verdict().text()).contains("the caller is a host");
         }
@@ -243,10 +247,10 @@ class HostTransportTest {
     @Test
     void floodedGroupsNeitherDisplaceNorDelayAHeartbeat() throws Exception {
         GrpcSettings config = config(1).maxQueueBytes(4 << 20).build().settings;
-        LocalGroups groups = new LocalGroups(config);
-        GroupQueues queue = new GroupQueues(config);
+        LocalGroupRegistry groups = new LocalGroupRegistry(config);
+        MultiGroupSendQueue queue = new MultiGroupSendQueue(config);
         for (long id = 1; id <= 5; id++) {
-            LocalGroup group = groups.attach(id, 1, 1000 + id, config.snapshots, config.callHandler);
+            LocalGroupRegistration group = groups.attach(id, 1, 1000 + id, config.snapshots, config.callHandler);
             RecordingInbound inbound = new RecordingInbound();
             group.inbox.start(inbound);
             for (int i = 0; i < 10; i++) {

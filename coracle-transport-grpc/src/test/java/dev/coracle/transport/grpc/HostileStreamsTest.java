@@ -21,13 +21,13 @@ import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
 import dev.coracle.transport.grpc.internal.wire.Batch;
-import dev.coracle.transport.grpc.internal.wire.Batches;
-import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
+import dev.coracle.transport.grpc.internal.wire.MultiGroupBatchCodec;
+import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
@@ -91,7 +91,10 @@ class HostileStreamsTest {
         Mutations mutations = new Mutations("our own streams", SEED);
         mutate(mutations, HandshakeCodec.INSTANCE, handshake(2));
         mutate(mutations, BATCHES, batch());
-        mutate(mutations, new Batches(MESSAGES, 100), List.of(batch(), new Batch(7, List.of(), List.of(DATA), 2, 1)));
+        mutate(
+                mutations,
+                new MultiGroupBatchCodec(MESSAGES, 100),
+                List.of(batch(), new Batch(7, List.of(), List.of(DATA), 2, 1)));
         mutate(mutations, HEADS, head());
         mutate(mutations, HEADS, new SnapshotHead(handshake(2), install(2, 1), DATA.length, 7));
         mutate(mutations, SnapshotChunk.CODEC, SnapshotChunk.of(5, DATA));
@@ -100,7 +103,10 @@ class HostileStreamsTest {
         mutate(mutations, SnapshotReply.CODEC, new SnapshotReply(new HandshakeReply(Verdict.ACCEPTED, 7), 3, 4));
         mutate(mutations, CallRequest.CODEC, new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA)));
         CallRequest request = new CallRequest(CLUSTER, 2, 3, Bytes.of(DATA), "store");
-        mutate(mutations, Bundle.CODEC, List.of(request, request, new CallRequest(CLUSTER + 1, 2, 4, Bytes.EMPTY)));
+        mutate(
+                mutations,
+                RequestBatchCodec.CODEC,
+                List.of(request, request, new CallRequest(CLUSTER + 1, 2, 4, Bytes.EMPTY)));
         mutate(
                 mutations,
                 CallPart.CODEC,

@@ -9,7 +9,7 @@ import dev.coracle.node.transport.HostPort;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
+import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
 import io.grpc.InsecureChannelCredentials;
@@ -201,7 +201,7 @@ class LimitsTest {
     @ValueSource(ints = {20_000, 3 << 20}) // In a frame, and over gRPC.
     void requestsBeyondTheByteLimitAreRefusedAndNotExecuted(int size) throws Exception {
         GrpcTransportConfig config = config(2).build();
-        config.settings.requestBudget = new RequestBudget(10_000);
+        config.settings.requestBudget = new RequestMemoryLimiter(10_000);
         GrpcTransport node = keep(GrpcTransport.bind(config));
         node.start(inbound);
         String address = node.boundAddress();
@@ -223,7 +223,7 @@ class LimitsTest {
     void aHandlerRaisesTheByteLimit(int size) throws Exception {
         reservedBytes = size * 3L / 2;
         GrpcTransportConfig config = config(2).build();
-        config.settings.requestBudget = new RequestBudget(10_000);
+        config.settings.requestBudget = new RequestMemoryLimiter(10_000);
         GrpcTransport node = keep(GrpcTransport.bind(config));
         node.start(inbound);
         String address = node.boundAddress();

@@ -7,7 +7,7 @@ import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -26,14 +26,14 @@ public final class RawPeer implements AutoCloseable {
     public final BlockingQueue<Status> end = new LinkedBlockingQueue<>();
     private final NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
     private final Dialer dialer = new Dialer(InsecureChannelCredentials.create(), threads, 64 << 20, 4);
-    private final ClientCall<Payload, byte[]> call;
+    private final ClientCall<LazilySerializedPayload, byte[]> call;
 
     /** One that calls over gRPC. */
     public RawPeer(String address, GrpcMethods.Method method) {
         this(dialer -> dialer.channel(address).newCall(method.client, CallOptions.DEFAULT));
     }
 
-    private RawPeer(Function<Dialer, ClientCall<Payload, byte[]>> opener) {
+    private RawPeer(Function<Dialer, ClientCall<LazilySerializedPayload, byte[]>> opener) {
         call = opener.apply(dialer);
         call.start(
                 new ClientCall.Listener<>() {
@@ -59,13 +59,13 @@ public final class RawPeer implements AutoCloseable {
                 dialer -> dialer.newFramedCall(socket, address, FrameConnection.PREFACE, 64 << 20, Runnable::run));
     }
 
-    public RawPeer send(Payload payload) {
+    public RawPeer send(LazilySerializedPayload payload) {
         call.sendMessage(payload);
         return this;
     }
 
     public RawPeer send(byte... bytes) {
-        return send(Payload.of(bytes));
+        return send(LazilySerializedPayload.of(bytes));
     }
 
     public RawPeer finish() {

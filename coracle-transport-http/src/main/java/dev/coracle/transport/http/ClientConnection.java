@@ -1,9 +1,9 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.transport.http.Outcomes.ignore;
+import static dev.coracle.transport.http.NettyFutureUtils.ignore;
 
-import dev.coracle.node.transport.CertificateHosts;
-import dev.coracle.node.transport.HostLookups;
+import dev.coracle.node.transport.AsyncDnsResolver;
+import dev.coracle.node.transport.CertificateHostVerifier;
 import dev.coracle.node.transport.HostPort;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -77,7 +77,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
         if (literal != null) {
             resolved(List.of(literal));
         } else {
-            lookup = HostLookups.SYSTEM.find(address.host());
+            lookup = AsyncDnsResolver.SYSTEM.find(address.host());
             var unused = lookup.thenAccept(found -> context.run(() -> resolved(found)));
         }
     }
@@ -123,7 +123,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
             SslHandler handler = tls.newHandler(fresh.alloc(), address.host(), address.port());
             handler.setHandshakeTimeout(context.config.handshakeTimeout.toNanos(), TimeUnit.NANOSECONDS);
             fresh.pipeline().addLast(handler);
-            if (!address.hasStandardHost() && CertificateHosts.takeOver(handler.engine())) {
+            if (!address.hasStandardHost() && CertificateHostVerifier.takeOver(handler.engine())) {
                 ignore(handler.handshakeFuture().addListener(done -> {
                     if (done.isSuccess()) {
                         verifyHost(fresh.pipeline().context(handler), handler);
@@ -137,7 +137,7 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
 
     private void verifyHost(ChannelHandlerContext tls, SslHandler handler) {
         try {
-            CertificateHosts.verify(handler.engine().getSession(), address.host());
+            CertificateHostVerifier.verify(handler.engine().getSession(), address.host());
         } catch (SSLHandshakeException e) {
             // Close the socket directly. Closing through the TLS handler would first send the request that the handler
             // has buffered.
@@ -224,16 +224,16 @@ abstract class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Sets a request's headers that identify this node and its cluster. */
     final HttpRequest signed(HttpRequest request, @Nullable Long receiver) {
         HttpHeaders headers = request.headers();
-        headers.set(Protocol.CLUSTER_ID, Protocol.hex(context.config.clusterId));
-        headers.set(Protocol.MIN_CLUSTER_VERSION, Protocol.LEAST_VERSION);
+        headers.set(RaftHttpProtocol.CLUSTER_ID, RaftHttpProtocol.hex(context.config.clusterId));
+        headers.set(RaftHttpProtocol.MIN_CLUSTER_VERSION, RaftHttpProtocol.LEAST_VERSION);
         if (!context.config.advertisedUrls.isEmpty()) {
-            headers.set(Protocol.PEER_URLS, String.join(",", context.config.advertisedUrls));
+            headers.set(RaftHttpProtocol.PEER_URLS, String.join(",", context.config.advertisedUrls));
         }
         if (receiver != null) {
-            headers.set(Protocol.RAFT_TO, Protocol.hex(receiver));
+            headers.set(RaftHttpProtocol.RAFT_TO, RaftHttpProtocol.hex(receiver));
         }
-        headers.set(Protocol.SERVER_FROM, Protocol.hex(context.config.id));
-        headers.set(Protocol.SERVER_VERSION, Protocol.VERSION);
+        headers.set(RaftHttpProtocol.SERVER_FROM, RaftHttpProtocol.hex(context.config.id));
+        headers.set(RaftHttpProtocol.SERVER_VERSION, RaftHttpProtocol.VERSION);
         return request;
     }
 

@@ -1,6 +1,6 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.transport.http.Outcomes.ignore;
+import static dev.coracle.transport.http.NettyFutureUtils.ignore;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;

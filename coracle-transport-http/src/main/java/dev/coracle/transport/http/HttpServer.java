@@ -1,10 +1,10 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.transport.http.Outcomes.ignore;
+import static dev.coracle.transport.http.NettyFutureUtils.ignore;
 
 import dev.coracle.node.transport.ConnectionLimit;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.transport.http.Replies.Signature;
+import dev.coracle.transport.http.HttpResponseFactory.Signature;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -43,7 +43,7 @@ final class HttpServer {
 
     private final TransportContext context;
     private final Set<String> tlsFailures = ConcurrentHashMap.newKeySet();
-    private final Peers peers;
+    private final PeerRegistry peers;
     private final Channel listening;
 
     /**
@@ -51,7 +51,7 @@ final class HttpServer {
      *
      * @throws IOException if the address cannot be bound
      */
-    HttpServer(TransportContext context, Peers peers) throws IOException {
+    HttpServer(TransportContext context, PeerRegistry peers) throws IOException {
         this.context = context;
         this.peers = peers;
         ServerBootstrap bootstrap = new ServerBootstrap()
@@ -137,17 +137,17 @@ final class HttpServer {
      * sent.
      */
     @Nullable
-    Exchange open(HttpRequest request, ServerConnection connection) {
+    RequestBodyHandler open(HttpRequest request, ServerConnection connection) {
         String uri = request.uri();
         int query = uri.indexOf('?');
         String path = query < 0 ? uri : uri.substring(0, query);
-        if (path.startsWith(Protocol.STREAM_PREFIX)) {
+        if (path.startsWith(RaftHttpProtocol.STREAM_PREFIX)) {
             return openStream(request, path, connection);
         }
         return switch (path) {
-            case Protocol.PROBING_PATH -> probe(connection);
-            case Protocol.POST_PATH, Protocol.SNAPSHOT_PATH ->
-                openPost(request, path.equals(Protocol.SNAPSHOT_PATH), connection);
+            case RaftHttpProtocol.PROBING_PATH -> probe(connection);
+            case RaftHttpProtocol.POST_PATH, RaftHttpProtocol.SNAPSHOT_PATH ->
+                openPost(request, path.equals(RaftHttpProtocol.SNAPSHOT_PATH), connection);
             default -> {
                 connection.answer(
                         context.replies.error(HttpResponseStatus.NOT_FOUND, "404 page not found", Signature.NONE));
@@ -156,8 +156,8 @@ final class HttpServer {
         };
     }
 
-    private Exchange probe(ServerConnection connection) {
-        return new Exchange() {
+    private RequestBodyHandler probe(ServerConnection connection) {
+        return new RequestBodyHandler() {
             @Override
             public void onBody(ByteBuf bytes, boolean last) {
                 if (last) {
@@ -169,7 +169,7 @@ final class HttpServer {
         };
     }
 
-    private @Nullable Exchange openStream(HttpRequest request, String path, ServerConnection connection) {
+    private @Nullable RequestBodyHandler openStream(HttpRequest request, String path, ServerConnection connection) {
         if (!request.method().equals(HttpMethod.GET)) {
             connection.answer(context.replies.wrongMethod("GET"));
             return null;
@@ -181,27 +181,28 @@ final class HttpServer {
         }
         StreamType type = null;
         for (StreamType each : StreamType.values()) {
-            if (path.startsWith(Protocol.STREAM_PREFIX + each.path + "/")) {
+            if (path.startsWith(RaftHttpProtocol.STREAM_PREFIX + each.path + "/")) {
                 type = each;
             }
         }
         String from = path.substring(path.lastIndexOf('/') + 1);
-        if (type == null || path.length() != Protocol.STREAM_PREFIX.length() + type.path.length() + 1 + from.length()) {
+        if (type == null
+                || path.length() != RaftHttpProtocol.STREAM_PREFIX.length() + type.path.length() + 1 + from.length()) {
             return refuse(connection, HttpResponseStatus.NOT_FOUND, "invalid path");
         }
-        Long peer = Protocol.parseHex(from);
+        Long peer = RaftHttpProtocol.parseHex(from);
         if (peer == null) {
             return refuse(connection, HttpResponseStatus.NOT_FOUND, "invalid from");
         }
         if (context.config.tellRemoved && peers.isRemoved(peer)) {
-            return refuse(connection, HttpResponseStatus.GONE, Protocol.REMOVED_MEMBER);
+            return refuse(connection, HttpResponseStatus.GONE, RaftHttpProtocol.REMOVED_MEMBER);
         }
         if (!peers.isMember(peer)) {
-            peers.addStranger(peer, headers.get(Protocol.PEER_URLS));
-            return refuse(connection, HttpResponseStatus.NOT_FOUND, Protocol.UNKNOWN_SENDER);
+            peers.addStranger(peer, headers.get(RaftHttpProtocol.PEER_URLS));
+            return refuse(connection, HttpResponseStatus.NOT_FOUND, RaftHttpProtocol.UNKNOWN_SENDER);
         }
-        if (!Protocol.hex(context.config.id).equals(headers.get(Protocol.RAFT_TO))) {
-            return refuse(connection, HttpResponseStatus.PRECONDITION_FAILED, Protocol.RECEIVER_MISMATCH);
+        if (!RaftHttpProtocol.hex(context.config.id).equals(headers.get(RaftHttpProtocol.RAFT_TO))) {
+            return refuse(connection, HttpResponseStatus.PRECONDITION_FAILED, RaftHttpProtocol.RECEIVER_MISMATCH);
         }
         String refusal = context.config.admission.refusal(peer, connection.connection());
         if (refusal != null) {
@@ -211,15 +212,15 @@ final class HttpServer {
         return streamRequest(peer, type, connection);
     }
 
-    private Exchange streamRequest(long peer, StreamType type, ServerConnection connection) {
-        return new Exchange() {
+    private RequestBodyHandler streamRequest(long peer, StreamType type, ServerConnection connection) {
+        return new RequestBodyHandler() {
             @Override
             public void onBody(ByteBuf bytes, boolean last) {
-                Link link = peers.link(peer);
+                PeerConnections link = peers.link(peer);
                 if (!last) {
                     connection.more();
                 } else if (link == null || !link.isMember()) {
-                    refuse(connection, HttpResponseStatus.NOT_FOUND, Protocol.UNKNOWN_SENDER);
+                    refuse(connection, HttpResponseStatus.NOT_FOUND, RaftHttpProtocol.UNKNOWN_SENDER);
                 } else {
                     connection.stream(link.writer(type));
                 }
@@ -227,12 +228,12 @@ final class HttpServer {
         };
     }
 
-    private @Nullable Exchange refuse(ServerConnection connection, HttpResponseStatus status, String text) {
+    private @Nullable RequestBodyHandler refuse(ServerConnection connection, HttpResponseStatus status, String text) {
         connection.answer(context.replies.error(status, text, Signature.CLUSTER_AND_VERSION));
         return null;
     }
 
-    private @Nullable Exchange openPost(HttpRequest request, boolean snapshot, ServerConnection connection) {
+    private @Nullable RequestBodyHandler openPost(HttpRequest request, boolean snapshot, ServerConnection connection) {
         if (!request.method().equals(HttpMethod.POST)) {
             connection.answer(context.replies.wrongMethod("POST"));
             return null;
@@ -250,18 +251,18 @@ final class HttpServer {
         // Register the connection as an accepted client now, without waiting for the request body. The connection limit
         // evicts connections that are not accepted yet, so it could otherwise close this one during a long POST.
         connection.place.admitClient(true);
-        Sender sender = new Sender(context, peers, headers, connection);
+        SendingPeer sender = new SendingPeer(context, peers, headers, connection);
         return snapshot
-                ? new SnapshotPost(context, sender, connection)
-                : new MessagePost(context, sender, connection, request);
+                ? new SnapshotPostHandler(context, sender, connection)
+                : new MessagePostHandler(context, sender, connection, request);
     }
 
     private @Nullable String incompatible(HttpHeaders headers) {
-        if (!Protocol.fitsCaller(headers)) {
-            return Protocol.INCOMPATIBLE_VERSION;
+        if (!RaftHttpProtocol.fitsCaller(headers)) {
+            return RaftHttpProtocol.INCOMPATIBLE_VERSION;
         }
-        return Protocol.hex(context.config.clusterId).equals(headers.get(Protocol.CLUSTER_ID))
+        return RaftHttpProtocol.hex(context.config.clusterId).equals(headers.get(RaftHttpProtocol.CLUSTER_ID))
                 ? null
-                : Protocol.CLUSTER_MISMATCH;
+                : RaftHttpProtocol.CLUSTER_MISMATCH;
     }
 }

@@ -1,7 +1,7 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.node.transport.Checks.present;
-import static dev.coracle.node.transport.Checks.require;
+import static dev.coracle.node.transport.TransportSettingsValidator.present;
+import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
 import dev.coracle.node.transport.TransportSettings;
 import io.netty.handler.ssl.SslContext;

@@ -29,18 +29,18 @@ public final class HttpTransport implements Transport {
 
     private final HttpSettings config;
     private final TransportContext context;
-    private final Peers peers;
+    private final PeerRegistry peers;
     private final HttpServer server;
 
     /** The peer links that have queued messages since the last flush. Used only by the node's event loop. */
-    private List<Link> dirty = new ArrayList<>();
+    private List<PeerConnections> dirty = new ArrayList<>();
 
     private boolean closed;
 
     private HttpTransport(HttpSettings config) throws IOException {
         this.config = config;
         context = new TransportContext(config);
-        peers = new Peers(context);
+        peers = new PeerRegistry(context);
         try {
             server = new HttpServer(context, peers);
         } catch (IOException e) {
@@ -76,7 +76,7 @@ public final class HttpTransport implements Transport {
      * Returns true if the most recent attempt to communicate with the peer succeeded. May be called from any thread.
      */
     public boolean isActive(long peer) {
-        Link link = peers.link(peer);
+        PeerConnections link = peers.link(peer);
         return link != null && link.isActive();
     }
 
@@ -85,7 +85,7 @@ public final class HttpTransport implements Transport {
      * messages. No message then has to be sent as a separate POST request. May be called from any thread.
      */
     public boolean isStreaming(long peer) {
-        Link link = peers.link(peer);
+        PeerConnections link = peers.link(peer);
         return link != null && link.isStreaming();
     }
 
@@ -96,7 +96,7 @@ public final class HttpTransport implements Transport {
      * @return false if the proposal was not sent, because the leader's address is unknown or the queue is full
      */
     public boolean forward(Message.Propose proposal) {
-        Link link = peers.link(proposal.to());
+        PeerConnections link = peers.link(proposal.to());
         return link != null && link.offer(proposal);
     }
 
@@ -119,7 +119,7 @@ public final class HttpTransport implements Transport {
     public void send(long group, Message message) {
         Check.that(group == config.group, "this transport carries group %d, not group %d", config.group, group);
         long peer = message.to();
-        Link link = peers.link(peer);
+        PeerConnections link = peers.link(peer);
         if (message instanceof Message.InstallSnapshot snapshot) {
             if (link == null) {
                 context.unreachable(peer);
@@ -144,9 +144,9 @@ public final class HttpTransport implements Transport {
         if (dirty.isEmpty()) {
             return;
         }
-        List<Link> links = dirty;
+        List<PeerConnections> links = dirty;
         dirty = new ArrayList<>();
-        List<List<Queued>> batches = new ArrayList<>(links.size());
+        List<List<QueuedMessage>> batches = new ArrayList<>(links.size());
         for (int i = 0; i < links.size(); i++) {
             batches.add(links.get(i).takeOutbox());
         }

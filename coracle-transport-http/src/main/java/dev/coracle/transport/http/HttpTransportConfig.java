@@ -1,6 +1,6 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.node.transport.Checks.positive;
+import static dev.coracle.node.transport.TransportSettingsValidator.positive;
 
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.transport.TransportSettings;

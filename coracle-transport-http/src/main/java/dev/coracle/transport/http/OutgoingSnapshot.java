@@ -1,6 +1,6 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.transport.http.Outcomes.ignore;
+import static dev.coracle.transport.http.NettyFutureUtils.ignore;
 
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
@@ -26,14 +26,14 @@ import org.slf4j.LoggerFactory;
 final class OutgoingSnapshot {
     private static final Logger LOG = LoggerFactory.getLogger(HttpTransport.class);
 
-    private final Link link;
+    private final PeerConnections link;
     private final TransportContext context;
     private final HostPort address;
     private final Message.InstallSnapshot message;
     private @Nullable Sending sending;
     private boolean ended;
 
-    OutgoingSnapshot(Link link, HostPort address, Message.InstallSnapshot message) {
+    OutgoingSnapshot(PeerConnections link, HostPort address, Message.InstallSnapshot message) {
         this.link = link;
         this.context = link.context;
         this.address = address;
@@ -115,8 +115,8 @@ final class OutgoingSnapshot {
         private final SnapshotStore.Source source;
         private final InputStream data;
         private final SnapshotMessage envelope;
-        private @Nullable Watchdog watchdog;
-        private @Nullable Answer answer;
+        private @Nullable InactivityWatchdog watchdog;
+        private @Nullable PeerHttpResponse answer;
         private long sentBytes;
         private boolean reading;
         private boolean complete;
@@ -130,7 +130,7 @@ final class OutgoingSnapshot {
         }
 
         void begin() {
-            watchdog = new Watchdog(
+            watchdog = new InactivityWatchdog(
                     context.loop,
                     context.config.snapshotStallTimeout,
                     () -> end("no progress for " + context.config.snapshotStallTimeout.toMillis() + " ms"));
@@ -141,10 +141,11 @@ final class OutgoingSnapshot {
         void onOpen(Channel open) {
             if (context.config.snapshotsInMessages) {
                 ignore(open.write(signed(
-                        post(Protocol.POST_PATH, "application/protobuf", envelope.sizeBytes(source.size())), null)));
+                        post(RaftHttpProtocol.POST_PATH, "application/protobuf", envelope.sizeBytes(source.size())),
+                        null)));
                 write(open, Unpooled.wrappedBuffer(envelope.before()));
             } else {
-                ignore(open.write(signed(post(Protocol.SNAPSHOT_PATH, "application/octet-stream", -1), null)));
+                ignore(open.write(signed(post(RaftHttpProtocol.SNAPSHOT_PATH, "application/octet-stream", -1), null)));
                 ByteBuf head = open.alloc().buffer(Long.BYTES + envelope.before().length);
                 write(open, head.writeLong(envelope.before().length).writeBytes(envelope.before()));
             }
@@ -219,7 +220,7 @@ final class OutgoingSnapshot {
         @Override
         void onAnswer(HttpResponse head) {
             progressed();
-            answer = new Answer(head);
+            answer = new PeerHttpResponse(head);
         }
 
         @Override
@@ -231,7 +232,7 @@ final class OutgoingSnapshot {
 
         @Override
         void onAnswerEnd() {
-            Answer outcome = answer;
+            PeerHttpResponse outcome = answer;
             if (outcome == null) {
                 end("an answer without a beginning");
             } else if (outcome.isDone() && complete) {

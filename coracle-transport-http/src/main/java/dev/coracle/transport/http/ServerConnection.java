@@ -1,10 +1,10 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.transport.http.Outcomes.ignore;
+import static dev.coracle.transport.http.NettyFutureUtils.ignore;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.ConnectionLimit;
-import dev.coracle.transport.http.Replies.Signature;
+import dev.coracle.transport.http.HttpResponseFactory.Signature;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -41,7 +41,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
     final ConnectionLimit.Place place;
 
     /** The handler of the current request, or {@code null} before a request and after its response. */
-    private @Nullable Exchange exchange;
+    private @Nullable RequestBodyHandler exchange;
 
     /** The write of the current request's response, or {@code null} if there is no response yet. */
     private @Nullable ChannelFuture answer;
@@ -170,7 +170,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     private void over() {
         if (exchange != null) {
-            Exchange ended = exchange;
+            RequestBodyHandler ended = exchange;
             exchange = null;
             ended.onOver();
         }
@@ -230,7 +230,7 @@ final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void onBody(Exchange current, HttpContent content) {
+    private void onBody(RequestBodyHandler current, HttpContent content) {
         clearDeadline();
         requestEnded = content instanceof LastHttpContent;
         try {

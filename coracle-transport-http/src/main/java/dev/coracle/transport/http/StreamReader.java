@@ -1,6 +1,6 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.transport.http.Outcomes.ignore;
+import static dev.coracle.transport.http.NettyFutureUtils.ignore;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.node.transport.HostPort;
@@ -29,18 +29,18 @@ final class StreamReader {
     private static final long FIRST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long LONGEST_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(16);
 
-    private final Link link;
+    private final PeerConnections link;
     private final TransportContext context;
     private final StreamType type;
-    private final TroubleLog troubles;
+    private final RepeatedFailureLogger troubles;
     private @Nullable Attempt current;
     private @Nullable Future<?> nextAttempt;
 
-    StreamReader(Link link, StreamType type) {
+    StreamReader(PeerConnections link, StreamType type) {
         this.link = link;
         this.context = link.context;
         this.type = type;
-        troubles = new TroubleLog("stream " + type.path + " from " + link.name());
+        troubles = new RepeatedFailureLogger("stream " + type.path + " from " + link.name());
     }
 
     /** Requests the stream, unless an attempt is already in progress or scheduled. */
@@ -85,10 +85,10 @@ final class StreamReader {
 
     /** One attempt to open and read the stream. */
     private final class Attempt extends ClientConnection {
-        final Watchdog watchdog;
+        final InactivityWatchdog watchdog;
         private final FrameDecoder decoder =
                 type.newDecoder(context.config.id, link.peer, context.config.maxFrameBytes);
-        private @Nullable Answer refusal;
+        private @Nullable PeerHttpResponse refusal;
         private boolean streaming;
 
         /** The received messages that the node has not accepted yet. */
@@ -101,7 +101,7 @@ final class StreamReader {
 
         Attempt(HostPort address) {
             super(link.context, address);
-            watchdog = new Watchdog(
+            watchdog = new InactivityWatchdog(
                     context.loop,
                     context.config.silenceTimeout,
                     () -> onSilent("no sign of life for " + context.config.silenceTimeout.toMillis() + " ms"));
@@ -119,17 +119,18 @@ final class StreamReader {
         @Override
         void onOpen(Channel open) {
             ignore(open.write(signed(
-                    get(Protocol.STREAM_PREFIX + type.path + "/" + Protocol.hex(context.config.id)), link.peer)));
+                    get(RaftHttpProtocol.STREAM_PREFIX + type.path + "/" + RaftHttpProtocol.hex(context.config.id)),
+                    link.peer)));
             ignore(open.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT));
         }
 
         @Override
         void onAnswer(HttpResponse head) {
             watchdog.progressed();
-            String version = head.headers().get(Protocol.SERVER_VERSION);
+            String version = head.headers().get(RaftHttpProtocol.SERVER_VERSION);
             if (head.status().code() != OK) {
-                refusal = new Answer(head);
-            } else if (!Protocol.fitsAnswerer(version)) {
+                refusal = new PeerHttpResponse(head);
+            } else if (!RaftHttpProtocol.fitsAnswerer(version)) {
                 link.refused(Refusal.VERSION, String.valueOf(version));
                 end("its version is " + version + ", which has no such streams");
             } else {

@@ -18,15 +18,15 @@ enum StreamType {
 
     FrameEncoder newEncoder() {
         return switch (this) {
-            case APPENDS -> new AppendFrames.Encoder(EtcdCodec.INSTANCE.messages(), EtcdCodec.INSTANCE.entries());
-            case MESSAGES -> new MessageFrames.Encoder(EtcdCodec.INSTANCE.messages());
+            case APPENDS -> new AppendFrameCodec.Encoder(EtcdCodec.INSTANCE.messages(), EtcdCodec.INSTANCE.entries());
+            case MESSAGES -> new MessageFrameCodec.Encoder(EtcdCodec.INSTANCE.messages());
         };
     }
 
     FrameDecoder newDecoder(long local, long remote, int maxFrameBytes) {
         return switch (this) {
-            case APPENDS -> new AppendFrames.Decoder(EtcdCodec.INSTANCE, local, remote, maxFrameBytes);
-            case MESSAGES -> new MessageFrames.Decoder(EtcdCodec.INSTANCE.messages(), maxFrameBytes);
+            case APPENDS -> new AppendFrameCodec.Decoder(EtcdCodec.INSTANCE, local, remote, maxFrameBytes);
+            case MESSAGES -> new MessageFrameCodec.Decoder(EtcdCodec.INSTANCE.messages(), maxFrameBytes);
         };
     }
 }

@@ -1,6 +1,6 @@
 package dev.coracle.transport.http;
 
-import static dev.coracle.transport.http.Outcomes.ignore;
+import static dev.coracle.transport.http.NettyFutureUtils.ignore;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -27,13 +27,13 @@ final class StreamWriter {
     private static final int LEAST_BUFFER_BYTES = 256;
     private static final int SIGNS_OF_LIFE = 3;
 
-    private final Link link;
+    private final PeerConnections link;
     private final TransportContext context;
     private final StreamType type;
-    private final ArrayDeque<Queued> queue = new ArrayDeque<>();
+    private final ArrayDeque<QueuedMessage> queue = new ArrayDeque<>();
     private volatile @Nullable Attached current;
 
-    StreamWriter(Link link, StreamType type) {
+    StreamWriter(PeerConnections link, StreamType type) {
         this.link = link;
         this.context = link.context;
         this.type = type;
@@ -88,7 +88,7 @@ final class StreamWriter {
         link.dropAll(queue);
     }
 
-    void add(Queued queued) {
+    void add(QueuedMessage queued) {
         queue.add(queued);
     }
 
@@ -108,11 +108,11 @@ final class StreamWriter {
     }
 
     private ByteBuf nextBatch(Attached attached) {
-        Queued first = queue.remove();
+        QueuedMessage first = queue.remove();
         // Allocate the message's protobuf size plus a little extra for framing. The buffer may still have to grow,
         // because the frame format for appends uses longer length fields than protobuf does.
         ByteBuf batch = attached.channel.alloc().buffer(first.sizeBytes() + LEAST_BUFFER_BYTES);
-        Queued next = first;
+        QueuedMessage next = first;
         do {
             attached.encoder.encode(next.message(), next.sizeBytes(), batch);
             link.release(next);

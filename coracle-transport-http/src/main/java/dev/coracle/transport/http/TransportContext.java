@@ -4,8 +4,8 @@ import dev.coracle.codec.Codec;
 import dev.coracle.codec.EtcdCodec;
 import dev.coracle.node.Transport.Inbound;
 import dev.coracle.node.transport.ConnectionLimit;
-import dev.coracle.node.transport.DaemonThreads;
-import dev.coracle.node.transport.Waiting;
+import dev.coracle.node.transport.DaemonThreadFactory;
+import dev.coracle.node.transport.TerminationWaiter;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import io.netty.channel.EventLoop;
@@ -29,10 +29,10 @@ final class TransportContext {
     final EventLoop loop;
 
     /** The threads for tasks that block on disk I/O. */
-    final ThreadPoolExecutor diskExecutor = DaemonThreads.pool("coracle-http-disk", DISK_THREADS);
+    final ThreadPoolExecutor diskExecutor = DaemonThreadFactory.pool("coracle-http-disk", DISK_THREADS);
 
     final ConnectionLimit connections;
-    final Replies replies;
+    final HttpResponseFactory replies;
 
     /**
      * Whether the transport is currently receiving a snapshot message that is larger than the maximum frame size. Only
@@ -41,7 +41,7 @@ final class TransportContext {
     boolean longMessage;
 
     private int incomingSnapshots;
-    private final EventLoopGroup group = Threads.eventLoops("coracle-http", 1);
+    private final EventLoopGroup group = TransportThreadFactory.eventLoops("coracle-http", 1);
     private volatile @Nullable Inbound inbound;
     private volatile boolean closed;
 
@@ -49,7 +49,7 @@ final class TransportContext {
         this.config = config;
         connections = new ConnectionLimit(config.maxConnections);
         loop = group.next();
-        replies = new Replies(config.clusterId, Protocol.VERSION, config.clock);
+        replies = new HttpResponseFactory(config.clusterId, RaftHttpProtocol.VERSION, config.clock);
     }
 
     void start(Inbound newInbound) {
@@ -135,10 +135,12 @@ final class TransportContext {
             return "Message.type: " + message.type().etcdName() + " never leaves a node";
         }
         if (message.from() != sender || sender == 0 || sender == config.id) {
-            return "Message.from: " + Protocol.hex(message.from()) + " is not the sender " + Protocol.hex(sender);
+            return "Message.from: " + RaftHttpProtocol.hex(message.from()) + " is not the sender "
+                    + RaftHttpProtocol.hex(sender);
         }
         if (message.to() != config.id) {
-            return "Message.to: " + Protocol.hex(message.to()) + " is not this node, " + Protocol.hex(config.id);
+            return "Message.to: " + RaftHttpProtocol.hex(message.to()) + " is not this node, "
+                    + RaftHttpProtocol.hex(config.id);
         }
         return null;
     }
@@ -156,9 +158,9 @@ final class TransportContext {
     void closeThreads(long timeoutMillis) {
         connections.close();
         diskExecutor.shutdown();
-        Waiting.upTo(timeoutMillis, diskExecutor::awaitTermination);
+        TerminationWaiter.upTo(timeoutMillis, diskExecutor::awaitTermination);
         Future<?> ended = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
-        Waiting.upTo(timeoutMillis, ended::await);
+        TerminationWaiter.upTo(timeoutMillis, ended::await);
     }
 
     static String name(long peer) {

@@ -47,11 +47,11 @@ class CapturedStreamsTest {
             long sender = Long.parseLong(connection.name().replaceAll(".*-to-n(\\d).*", "$1"));
             boolean appends = request.group(1).equals("msgapp");
             FrameDecoder decoder = appends
-                    ? new AppendFrames.Decoder(EtcdCodec.INSTANCE, receiver, sender, LIMIT)
-                    : new MessageFrames.Decoder(EtcdCodec.INSTANCE.messages(), LIMIT);
+                    ? new AppendFrameCodec.Decoder(EtcdCodec.INSTANCE, receiver, sender, LIMIT)
+                    : new MessageFrameCodec.Decoder(EtcdCodec.INSTANCE.messages(), LIMIT);
             FrameEncoder encoder = appends
-                    ? new AppendFrames.Encoder(Etcd34.MESSAGES, EtcdCodec.INSTANCE.entries())
-                    : new MessageFrames.Encoder(Etcd34.MESSAGES);
+                    ? new AppendFrameCodec.Encoder(Etcd34.MESSAGES, EtcdCodec.INSTANCE.entries())
+                    : new MessageFrameCodec.Encoder(Etcd34.MESSAGES);
             ByteBuf heartbeat = Unpooled.buffer();
             encoder.encodeLinkHeartbeat(heartbeat);
             List<Message> messages = new ArrayList<>();
@@ -128,22 +128,22 @@ class CapturedStreamsTest {
                 Captures.Part response = connection.responses().get(i);
                 String path = connection.requests().get(i).firstLine().split(" ")[1];
                 String body = new String(response.body(), StandardCharsets.UTF_8);
-                Instant time = path.equals(Protocol.PROBING_PATH)
+                Instant time = path.equals(RaftHttpProtocol.PROBING_PATH)
                         ? Instant.parse(body.replaceAll("(?s).*\"Now\":\"(.*)\".*", "$1"))
                         : ZonedDateTime.parse(
                                         response.head().replaceAll("(?s).*\r\nDate: (.*? GMT)\r\n.*", "$1"),
                                         DateTimeFormatter.RFC_1123_DATE_TIME)
                                 .toInstant();
-                Replies replies = new Replies(0x1000, "3.4.23", () -> time);
-                HttpResponse ours = path.equals(Protocol.PROBING_PATH)
+                HttpResponseFactory replies = new HttpResponseFactory(0x1000, "3.4.23", () -> time);
+                HttpResponse ours = path.equals(RaftHttpProtocol.PROBING_PATH)
                         ? replies.probed()
-                        : path.equals(Protocol.POST_PATH)
+                        : path.equals(RaftHttpProtocol.POST_PATH)
                                 ? replies.done()
                                 : response.head().contains("404")
                                         ? replies.error(
                                                 HttpResponseStatus.NOT_FOUND,
-                                                Protocol.UNKNOWN_SENDER,
-                                                Replies.Signature.CLUSTER_AND_VERSION)
+                                                RaftHttpProtocol.UNKNOWN_SENDER,
+                                                HttpResponseFactory.Signature.CLUSTER_AND_VERSION)
                                         : replies.stream();
                 boolean stream = response.head().contains("chunked");
                 assertThat(encoded(ours)).isEqualTo(stream ? response.head() : response.head() + body);

@@ -176,7 +176,7 @@ class HttpTlsTest {
         b.setPeer(1, "127.0.0.1:1");
         a.setPeer(2, b.boundAddress());
         String text = RecordingInbound.next(told);
-        while (text.equals(Protocol.UNKNOWN_SENDER)) {
+        while (text.equals(RaftHttpProtocol.UNKNOWN_SENDER)) {
             text = RecordingInbound.next(told);
         }
         assertThat(text).isEqualTo("CN=node-2 is not node 1");

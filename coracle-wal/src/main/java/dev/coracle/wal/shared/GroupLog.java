@@ -34,10 +34,10 @@ final class GroupLog {
      */
     private final List<SnapshotMetadata> snapshots = new ArrayList<>();
 
-    private EntryChain chain = new EntryChain(SnapshotMetadata.EMPTY.id());
+    private GroupLogEntries chain = new GroupLogEntries(SnapshotMetadata.EMPTY.id());
 
     /** An uncommitted snapshot from the leader, or null. Its index is always above the commit index. */
-    private GroupImage.@Nullable Received received;
+    private GroupLogSnapshot.@Nullable Received received;
 
     /**
      * The ID of the last journal compaction for which this log was copied. Initially, the ID that was current when the
@@ -45,7 +45,7 @@ final class GroupLog {
      */
     private long imageRound;
 
-    private @Nullable GroupImage image;
+    private @Nullable GroupLogSnapshot image;
 
     /**
      * The ID of the journal compaction that was current when the group was dropped, or {@link Long#MAX_VALUE} if it has
@@ -68,7 +68,7 @@ final class GroupLog {
         this.imageRound = round;
     }
 
-    GroupLog(GroupImage from) {
+    GroupLog(GroupLogSnapshot from) {
         this.key = from.key();
         this.state = from.state();
         this.snapshots.addAll(from.snapshots());
@@ -89,13 +89,13 @@ final class GroupLog {
      */
     synchronized boolean append(long round, HardState next, List<Entry> entries) {
         beforeChange(round);
-        GroupImage.Received pending = received;
+        GroupLogSnapshot.Received pending = received;
         if (pending != null
                 && !entries.isEmpty()
                 && entries.get(0).index() <= pending.snapshot().index()) {
             pending = null;
         }
-        EntryChain target = pending == null ? chain : pending.chain();
+        GroupLogEntries target = pending == null ? chain : pending.chain();
         long last = requireContinuation(target, entries);
         boolean installs =
                 pending != null && next.commit() >= pending.snapshot().index();
@@ -140,7 +140,7 @@ final class GroupLog {
                     "the snapshot at index %d contradicts a committed entry of group %d",
                     snapshot.index(),
                     key);
-            received = new GroupImage.Received(snapshot, new EntryChain(snapshot.id()));
+            received = new GroupLogSnapshot.Received(snapshot, new GroupLogEntries(snapshot.id()));
             return true;
         }
         received = null;
@@ -207,7 +207,7 @@ final class GroupLog {
      * That is the case if the group has been dropped, or if the snapshot that made older files obsolete is not durable
      * yet.
      */
-    synchronized @Nullable List<EntryFile> neededFiles() {
+    synchronized @Nullable List<EntryFileMetadata> neededFiles() {
         return !isDropped() && chain.baseIndex() <= releasedIndex ? chain.files() : null;
     }
 
@@ -216,7 +216,7 @@ final class GroupLog {
         droppedRound = round;
         state = HardState.EMPTY;
         snapshots.clear();
-        chain = new EntryChain(SnapshotMetadata.EMPTY.id());
+        chain = new GroupLogEntries(SnapshotMetadata.EMPTY.id());
         received = null;
         failure = null;
     }
@@ -243,29 +243,29 @@ final class GroupLog {
      * Returns a copy of this log as of the start of the given journal compaction, or null if the group did not exist
      * then. Call this only once per compaction.
      */
-    synchronized @Nullable GroupImage takeImage(long round) {
+    synchronized @Nullable GroupLogSnapshot takeImage(long round) {
         saveImage(round);
-        GroupImage taken = image;
+        GroupLogSnapshot taken = image;
         image = null;
         return taken;
     }
 
     /** Returns a copy of the current state of this group's log. */
-    synchronized GroupImage copy() {
-        return new GroupImage(
+    synchronized GroupLogSnapshot copy() {
+        return new GroupLogSnapshot(
                 key, state, List.copyOf(snapshots), chain.copy(), received == null ? null : received.copy());
     }
 
     /**
      * Records that background compaction has written entries to the given files, and drops those entries from memory.
      */
-    synchronized void adopt(List<EntryFile> written) {
+    synchronized void adopt(List<EntryFileMetadata> written) {
         if (!isDropped()) {
             chain.adopt(written);
         }
     }
 
-    synchronized List<EntryFile> files() {
+    synchronized List<EntryFileMetadata> files() {
         return chain.files();
     }
 
@@ -274,7 +274,7 @@ final class GroupLog {
     }
 
     /** Returns the file that holds an entry, or null if the entry is in memory or not in the log. */
-    synchronized @Nullable EntryFile fileOf(long index) {
+    synchronized @Nullable EntryFileMetadata fileOf(long index) {
         return chainOf(index).fileOf(index);
     }
 
@@ -282,8 +282,8 @@ final class GroupLog {
      * Continues a read. If the next entries are in memory, adds them to {@code page} and returns null. If they are on
      * disk, returns the file from which the caller must read them.
      */
-    synchronized @Nullable EntryFile fillOrLocate(Page page) {
-        EntryChain source = chainOf(page.next());
+    synchronized @Nullable EntryFileMetadata fillOrLocate(SizeLimitedEntryCollector page) {
+        GroupLogEntries source = chainOf(page.next());
         if (page.next() >= source.tailIndex()) {
             page.fill(source.tail());
         }
@@ -309,7 +309,7 @@ final class GroupLog {
         }
     }
 
-    private EntryChain chainOf(long index) {
+    private GroupLogEntries chainOf(long index) {
         return received != null && index > received.snapshot().index() ? received.chain() : chain;
     }
 
@@ -337,7 +337,7 @@ final class GroupLog {
      * Checks that the entries can be appended to {@code target} without leaving a gap or replacing committed entries.
      * Returns the last index that {@code target} would have afterward.
      */
-    private long requireContinuation(EntryChain target, List<Entry> entries) {
+    private long requireContinuation(GroupLogEntries target, List<Entry> entries) {
         if (entries.isEmpty()) {
             return target.lastIndex();
         }

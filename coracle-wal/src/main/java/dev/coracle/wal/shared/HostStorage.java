@@ -36,7 +36,7 @@ public final class HostStorage implements AutoCloseable {
     }
 
     private final Disk disk;
-    private final HostLayout layout;
+    private final HostDirectoryLayout layout;
     private final SharedLogOptions options;
     private final Executor helpers;
 
@@ -44,7 +44,7 @@ public final class HostStorage implements AutoCloseable {
      * The most recently opened log of each replica, by key. Any earlier log of the same replica has been closed. This
      * field and those below are guarded by {@code this}.
      */
-    private final Map<Long, LogView> views = new HashMap<>();
+    private final Map<Long, ReplicaLogView> views = new HashMap<>();
 
     private @Nullable SharedLogStore log;
     private boolean closed;
@@ -63,7 +63,7 @@ public final class HostStorage implements AutoCloseable {
     public HostStorage(Disk disk, Path directory, SharedLogOptions options, Executor helpers) {
         this.helpers = helpers;
         this.disk = disk;
-        this.layout = new HostLayout(directory);
+        this.layout = new HostDirectoryLayout(directory);
         this.options = options;
     }
 
@@ -77,7 +77,7 @@ public final class HostStorage implements AutoCloseable {
 
     /** Returns a replica's snapshot store. Its directory is created with the first snapshot. */
     public SnapshotStore snapshots(long key) {
-        return new SnapshotView(disk, layout.snapshots(key));
+        return new ReplicaSnapshotStore(disk, layout.snapshots(key));
     }
 
     /**
@@ -88,7 +88,7 @@ public final class HostStorage implements AutoCloseable {
         // Open the shared log before creating the replica's directory. Creating a new shared log fails if any replica
         // directory exists, because that suggests that the log was lost.
         log();
-        return FileSnapshotStore.open(disk, layout.snapshots(key), LogView.GROUP);
+        return FileSnapshotStore.open(disk, layout.snapshots(key), ReplicaLogView.GROUP);
     }
 
     /**
@@ -106,9 +106,9 @@ public final class HostStorage implements AutoCloseable {
         SharedLogStore shared = log();
         closeView(key);
         LogStore.Recovered recovered = shared.recoverGroup(key);
-        new SnapshotView(disk, layout.snapshots(key)).deleteTemporaries();
+        new ReplicaSnapshotStore(disk, layout.snapshots(key)).deleteTemporaries();
         Agent housekeeping = key == ROOT ? shared.housekeeping() : Agent.idle("housekeeping");
-        LogView view = new LogView(shared, key, recovered, housekeeping);
+        ReplicaLogView view = new ReplicaLogView(shared, key, recovered, housekeeping);
         synchronized (this) {
             views.put(key, view);
         }
@@ -141,7 +141,7 @@ public final class HostStorage implements AutoCloseable {
 
     /** Returns a read-only store of a replica's snapshots. */
     public FileSnapshotStore snapshotsForReading(long key) {
-        return FileSnapshotStore.forReading(disk, layout.snapshots(key), LogView.GROUP);
+        return FileSnapshotStore.forReading(disk, layout.snapshots(key), ReplicaLogView.GROUP);
     }
 
     /** Returns the keys of the replicas that have a log, including damaged ones, in ascending order. */
@@ -196,7 +196,7 @@ public final class HostStorage implements AutoCloseable {
     }
 
     private void closeView(long key) {
-        LogView view;
+        ReplicaLogView view;
         synchronized (this) {
             view = views.remove(key);
         }

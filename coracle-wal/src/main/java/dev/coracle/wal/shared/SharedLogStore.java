@@ -37,8 +37,8 @@ public final class SharedLogStore implements LogStore {
 
     private final WalLogStore wal;
     private final Map<Long, GroupLog> groups;
-    private final GroupReader reader;
-    private final SharedHousekeeping housekeeping;
+    private final GroupLogReader reader;
+    private final JournalCompactor housekeeping;
     private final SharedLogOptions options;
 
     /**
@@ -47,7 +47,7 @@ public final class SharedLogStore implements LogStore {
      * <p>The groups' in-memory logs must always match the records added to the journal. An {@link Error} in the middle
      * of a change could break that invariant, so any {@code Error} marks the journal as failed.
      */
-    private final Journal journal;
+    private final SharedJournal journal;
 
     /** Whether the journal has an unsynced record that {@link #sync} must make durable. */
     private boolean mustSync;
@@ -68,10 +68,10 @@ public final class SharedLogStore implements LogStore {
 
     SharedLogStore(
             WalLogStore wal,
-            Journal journal,
+            SharedJournal journal,
             Map<Long, GroupLog> groups,
-            GroupReader reader,
-            SharedHousekeeping housekeeping,
+            GroupLogReader reader,
+            JournalCompactor housekeeping,
             SharedLogOptions options) {
         this.wal = wal;
         this.journal = journal;
@@ -100,7 +100,7 @@ public final class SharedLogStore implements LogStore {
             SharedLogOptions options,
             Executor helpers)
             throws StorageException {
-        return new Opening(disk, directory, options).open(snapshots, helpers);
+        return new SharedLogOpener(disk, directory, options).open(snapshots, helpers);
     }
 
     /** Returns the sorted keys of the groups that have records and are not dropped, including failed groups. */
@@ -134,7 +134,7 @@ public final class SharedLogStore implements LogStore {
             log = find(group);
             try {
                 if (log.abandonReceived(housekeeping.round())) {
-                    journal.add(JournalRecords.abandon(group));
+                    journal.add(JournalRecordCodec.abandon(group));
                 }
             } catch (Error e) {
                 journal.abort();
@@ -225,7 +225,7 @@ public final class SharedLogStore implements LogStore {
     @Override
     public synchronized void appendSnapshot(long group, SnapshotMetadata snapshot) throws StorageException {
         requireUsable();
-        byte[] record = JournalRecords.snapshot(group, snapshot);
+        byte[] record = JournalRecordCodec.snapshot(group, snapshot);
         if (record.length > journal.maxRecordBytes()) {
             throw new IllegalArgumentException("the record of snapshot " + snapshot.index() + " has " + record.length
                     + " bytes and must not exceed " + journal.maxRecordBytes());
@@ -250,14 +250,14 @@ public final class SharedLogStore implements LogStore {
      */
     public synchronized void drop(long group) throws StorageException {
         requireUsable();
-        if (!find(group).isDropped() && !journal.makeRoom(JournalRecords.HEAD_BYTES)) {
+        if (!find(group).isDropped() && !journal.makeRoom(JournalRecordCodec.HEAD_BYTES)) {
             throw new StorageException("the disk is full");
         }
         GroupLog log = groups.computeIfAbsent(group, key -> new GroupLog(key, housekeeping.round()));
         if (!log.isDropped()) {
             try {
                 log.drop(housekeeping.round());
-                journal.add(JournalRecords.drop(group));
+                journal.add(JournalRecordCodec.drop(group));
                 syncAll();
                 log.markDurable();
                 housekeeping.tidy(log);
@@ -286,7 +286,7 @@ public final class SharedLogStore implements LogStore {
 
     @Override
     public int maxEntryBytes() {
-        return journal.maxRecordBytes() - JournalRecords.HEAD_BYTES - FieldWriter.ENTRY_HEAD_BYTES;
+        return journal.maxRecordBytes() - JournalRecordCodec.HEAD_BYTES - FieldWriter.ENTRY_HEAD_BYTES;
     }
 
     /**
@@ -357,12 +357,12 @@ public final class SharedLogStore implements LogStore {
      * due, or records in the journal that the compaction's snapshot has been written.
      */
     private void advanceRound() throws StorageException {
-        SharedHousekeeping.Phase phase = housekeeping.phase();
+        JournalCompactor.Phase phase = housekeeping.phase();
         try {
-            if (phase == SharedHousekeeping.Phase.WRITTEN && journal.makeRoom(0)) {
+            if (phase == JournalCompactor.Phase.WRITTEN && journal.makeRoom(0)) {
                 journal.recordSummary(housekeeping.round(), roundWeight);
                 housekeeping.recorded();
-            } else if (phase == SharedHousekeeping.Phase.IDLE
+            } else if (phase == JournalCompactor.Phase.IDLE
                     && (journal.weight() >= options.summaryBytes() || drops >= DROPS_PER_ROUND)
                     && journal.makeRoom(0)) {
                 long index = journal.cut();

@@ -92,10 +92,10 @@ final class HostStorageTest {
     @Test
     void aHostIsRecognizedWithoutOneOfItsFolders() throws StorageException, IOException {
         host.keys();
-        HostLayout layout = new HostLayout(SharedFixture.ROOT);
+        HostDirectoryLayout layout = new HostDirectoryLayout(SharedFixture.ROOT);
         for (Path lost : List.of(layout.groups(), layout.summaries())) {
             disk.rename(lost, lost.resolveSibling("moved"));
-            assertThat(HostContents.isIn(disk, SharedFixture.ROOT))
+            assertThat(ReadOnlySharedLog.isIn(disk, SharedFixture.ROOT))
                     .as("without %s", lost)
                     .isTrue();
             disk.rename(lost.resolveSibling("moved"), lost);
@@ -121,7 +121,8 @@ final class HostStorageTest {
         log.append(0, state(1, 0, 12), entries(1, 13, 14, 400));
         host.close();
 
-        LogContents found = HostContents.read(disk, SharedFixture.ROOT).log(KEY);
+        ReadOnlyGroupLog found =
+                ReadOnlySharedLog.read(disk, SharedFixture.ROOT).log(KEY);
         List<Entry> read = new ArrayList<>();
         found.entries().read(2, 100, read::add);
         assertThat(found.hardState()).isEqualTo(state(1, 0, 12));

@@ -36,7 +36,7 @@ final class SharedFixture {
     }
 
     Path fileOf(long group, long first) {
-        return new HostLayout(ROOT).entries(group, first);
+        return new HostDirectoryLayout(ROOT).entries(group, first);
     }
 
     void save(long group, SnapshotMetadata metadata) throws StorageException, IOException {

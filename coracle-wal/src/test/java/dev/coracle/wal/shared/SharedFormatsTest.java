@@ -47,66 +47,67 @@ final class SharedFormatsTest {
     }
 
     private static byte[] journalEntry() {
-        FieldWriter out = new FieldWriter().int8(JournalRecords.VERSION);
-        entries(1, 1, 4, 3).forEach(each -> JournalRecords.entry(out, KEY, each));
-        JournalRecords.state(out, KEY, state(1, 2, 3));
-        out.raw(JournalRecords.snapshot(KEY, snapshot(1, 1)));
-        out.raw(JournalRecords.abandon(KEY)).raw(JournalRecords.snapshot(KEY, snapshot(9, 2)));
-        JournalRecords.entry(out, KEY, entry(2, 10, 3));
-        return out.raw(JournalRecords.drop(KEY + 1)).take();
+        FieldWriter out = new FieldWriter().int8(JournalRecordCodec.VERSION);
+        entries(1, 1, 4, 3).forEach(each -> JournalRecordCodec.entry(out, KEY, each));
+        JournalRecordCodec.state(out, KEY, state(1, 2, 3));
+        out.raw(JournalRecordCodec.snapshot(KEY, snapshot(1, 1)));
+        out.raw(JournalRecordCodec.abandon(KEY)).raw(JournalRecordCodec.snapshot(KEY, snapshot(9, 2)));
+        JournalRecordCodec.entry(out, KEY, entry(2, 10, 3));
+        return out.raw(JournalRecordCodec.drop(KEY + 1)).take();
     }
 
     @Test
     void journalEntries() throws IOException {
-        fuzz("journal entry", journalEntry(), bytes -> JournalRecords.replay(bytes, new HashMap<>()));
+        fuzz("journal entry", journalEntry(), bytes -> JournalRecordCodec.replay(bytes, new HashMap<>()));
     }
 
     private static byte[] summary() throws IOException {
         Map<Long, GroupLog> groups = new HashMap<>();
-        JournalRecords.replay(journalEntry(), groups);
-        GroupImage image = Objects.requireNonNull(groups.get(KEY)).copy();
-        image.chain().adopt(List.of(new EntryFile(List.of(new EntryFile.Span(1, 2, 0, 73)))));
+        JournalRecordCodec.replay(journalEntry(), groups);
+        GroupLogSnapshot image = Objects.requireNonNull(groups.get(KEY)).copy();
+        image.chain().adopt(List.of(new EntryFileMetadata(List.of(new EntryFileMetadata.Span(1, 2, 0, 73)))));
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        Summary.write(out, List.of(image));
+        JournalSnapshotCodec.write(out, List.of(image));
         return out.toByteArray();
     }
 
     @Test
     void summaries() throws IOException {
-        fuzz("summary", summary(), bytes -> Summary.read(new ByteArrayInputStream(bytes)));
+        fuzz("summary", summary(), bytes -> JournalSnapshotCodec.read(new ByteArrayInputStream(bytes)));
     }
 
     @Test
     void entryFilesNeverYieldOtherEntries() throws IOException, StorageException {
         SharedFixture log = new SharedFixture(SharedFixture.TINY);
-        EntryFiles files = new EntryFiles(log.disk, new HostLayout(SharedFixture.ROOT), 2_000);
+        EntryFileStore files = new EntryFileStore(log.disk, new HostDirectoryLayout(SharedFixture.ROOT), 2_000);
         List<Entry> written = entries(1, 1, 3, 5);
-        EntryFile.Span span = files.append(KEY, List.of(), 0, written).get(0).spanOf(1);
+        EntryFileMetadata.Span span =
+                files.append(KEY, List.of(), 0, written).get(0).spanOf(1);
         byte[] sound = Objects.requireNonNull(log.sim.durableBytes(files.pathOf(KEY, 1), 0, 2_000));
 
         fuzz(
                 "entry file",
                 sound,
-                bytes -> assertThat(EntryFiles.decode(KEY, span, bytes)).isEqualTo(written));
+                bytes -> assertThat(EntryFileStore.decode(KEY, span, bytes)).isEqualTo(written));
     }
 
     /** The bytes that the first version of each format wrote. They must stay readable. */
     @Test
     void theFixturesAreRead() throws IOException {
         Map<Long, GroupLog> groups = new HashMap<>();
-        JournalRecords.replay(fixture("journal-entry"), groups);
-        GroupImage replayed = Objects.requireNonNull(groups.get(KEY)).copy();
-        GroupImage summarized =
-                Summary.read(new ByteArrayInputStream(fixture("summary"))).get(0);
+        JournalRecordCodec.replay(fixture("journal-entry"), groups);
+        GroupLogSnapshot replayed = Objects.requireNonNull(groups.get(KEY)).copy();
+        GroupLogSnapshot summarized = JournalSnapshotCodec.read(new ByteArrayInputStream(fixture("summary")))
+                .get(0);
 
-        for (GroupImage image : List.of(replayed, summarized)) {
+        for (GroupLogSnapshot image : List.of(replayed, summarized)) {
             assertThat(image.state()).isEqualTo(state(1, 2, 3));
             assertThat(image.snapshots()).containsExactly(snapshot(1, 1));
             assertThat(image.chain().tail()).endsWith(entry(1, 3, 3), entry(1, 4, 3));
             assertThat(Objects.requireNonNull(image.received()).chain().tail()).containsExactly(entry(2, 10, 3));
         }
-        EntryFile.Span span = summarized.chain().files().get(0).spanOf(1);
-        assertThat(EntryFiles.decode(KEY, span, fixture("entries"))).isEqualTo(entries(1, 1, 2, 3));
+        EntryFileMetadata.Span span = summarized.chain().files().get(0).spanOf(1);
+        assertThat(EntryFileStore.decode(KEY, span, fixture("entries"))).isEqualTo(entries(1, 1, 2, 3));
     }
 
     private static byte[] fixture(String name) throws IOException {
@@ -117,7 +118,7 @@ final class SharedFormatsTest {
 
     @Test
     void anUnknownVersionIsNamed() {
-        assertThatThrownBy(() -> JournalRecords.replay(new byte[] {2}, new HashMap<>()))
+        assertThatThrownBy(() -> JournalRecordCodec.replay(new byte[] {2}, new HashMap<>()))
                 .hasMessageContaining("format version 2");
     }
 }

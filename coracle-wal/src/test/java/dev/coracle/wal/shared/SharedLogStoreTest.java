@@ -257,7 +257,7 @@ final class SharedLogStoreTest {
     @Test
     void aLostJournalIsRefusedBeforeAnyGroupHasFiles() throws StorageException {
         log.open().close();
-        log.sim.remove(new HostLayout(SharedFixture.ROOT).journal());
+        log.sim.remove(new HostDirectoryLayout(SharedFixture.ROOT).journal());
 
         assertThatThrownBy(log::open).hasMessageContaining("it has no segments");
     }

@@ -33,7 +33,7 @@ import java.util.function.UnaryOperator;
 public final class HostProgram {
     /** The option that lists the addresses of all hosts, separated by commas. */
     public static final String FOUNDERS = "--founders";
-    /** The option that names the file for {@link Events}. */
+    /** The option that names the file for {@link StorageEventLog}. */
     public static final String EVENTS = "--events";
     /** The option that names the file to which the bank workload publishes its balance changes (bookings). */
     public static final String STATEMENT = "--statement";
@@ -52,9 +52,9 @@ public final class HostProgram {
     private final RaftHost host;
 
     private final List<String> founders;
-    private final ServedMap map;
+    private final KeyValueService map;
 
-    private HostProgram(RaftHost host, ServedMap map, List<String> founders) {
+    private HostProgram(RaftHost host, KeyValueService map, List<String> founders) {
         this.host = host;
         this.map = map;
         this.founders = founders;
@@ -64,7 +64,7 @@ public final class HostProgram {
     public static String run(List<String> arguments, boolean isOnDisk, boolean hasEntities)
             throws IOException, InterruptedException {
         List<String> founders = List.of(option(arguments, FOUNDERS).split(",", -1));
-        GroupType<Shard.Request, String, Shard> type = ShardedMap.type(isOnDisk);
+        GroupType<KeyValueStateMachine.Request, String, KeyValueStateMachine> type = ShardedMapClient.type(isOnDisk);
         int replicas = Integer.parseInt(option(arguments, REPLICAS));
         Path statement = Path.of(option(arguments, STATEMENT));
         RaftHostBuilder builder = hasEntities
@@ -74,11 +74,12 @@ public final class HostProgram {
                 .dataDirectory(Path.of(option(arguments, "--data-dir")))
                 .founders(founders.toArray(String[]::new))
                 .segmentBytes(SEGMENT_BYTES)
-                .storageObserver(new Events(Path.of(option(arguments, EVENTS))))
+                .storageObserver(new StorageEventLog(Path.of(option(arguments, EVENTS))))
                 .start()) {
-            ServedMap map = hasEntities
-                    ? new EntityMap(Entities.of(host, EntityMap.TYPE))
-                    : new MachineMap(host, type, new ShardedMap(host.shards(ShardedMap.NAME, type)));
+            KeyValueService map = hasEntities
+                    ? new EntityBackedMap(Entities.of(host, EntityBackedMap.TYPE))
+                    : new StateMachineBackedMap(
+                            host, type, new ShardedMapClient(host.shards(ShardedMapClient.NAME, type)));
             new HostProgram(host, map, founders).serve(HostPort.parse(option(arguments, "--web-server"), "address"));
             return host.stopped().get().text();
         } catch (StartException | StorageException | ExecutionException e) {
@@ -88,7 +89,8 @@ public final class HostProgram {
 
     @SuppressWarnings("deprecation") // The deprecated bank example is needed to test timers and idempotency keys.
     private static RaftHostBuilder withMachines(GroupType<?, ?, ?> map, Path statement) {
-        return BankHost.declare(RaftHost.builder(), statement).shards(ShardedMap.NAME, map, ShardedMap.SHARDS);
+        return BankHost.declare(RaftHost.builder(), statement)
+                .shards(ShardedMapClient.NAME, map, ShardedMapClient.SHARDS);
     }
 
     /**
@@ -103,7 +105,10 @@ public final class HostProgram {
         UnaryOperator<GroupType<?, ?, ?>> settings =
                 type -> type.snapshotEntries(150).catchUpEntries(20);
         return LedgerHost.declare(RaftHost.builder(), settings, statement)
-                .shards(ShardedMap.NAME, settings.apply(EntityMap.TYPE.groupType()), EntityMap.SHARDS);
+                .shards(
+                        ShardedMapClient.NAME,
+                        settings.apply(EntityBackedMap.TYPE.groupType()),
+                        EntityBackedMap.SHARDS);
     }
 
     private static String option(List<String> arguments, String name) {
@@ -194,6 +199,6 @@ public final class HostProgram {
     }
 
     private static boolean isShard(String group) {
-        return group.startsWith(ShardedMap.NAME + "/");
+        return group.startsWith(ShardedMapClient.NAME + "/");
     }
 }

@@ -1,7 +1,7 @@
 package dev.coracle.etcd.internal.call;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.etcd.internal.wire.Response;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
 import io.grpc.ServerCall;
 import java.util.function.Consumer;
 
@@ -16,9 +16,12 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
      * @param onReleased runs once, when the call has ended and has no work in progress
      */
     record Admitted(
-            ServerCall<byte[], Response> grpc, Intake intake, Runnable beforeStep, Consumer<CallListener> onReleased) {}
+            ServerCall<byte[], EtcdResponse> grpc,
+            CallMemoryTracker intake,
+            Runnable beforeStep,
+            Consumer<CallListener> onReleased) {}
 
-    final Call call;
+    final EtcdCall call;
 
     /**
      * The task that releases the call's resources. It is allocated in advance, so that a call can end even when the
@@ -38,7 +41,7 @@ abstract class CallListener extends ServerCall.Listener<byte[]> {
 
     CallListener(Admitted admitted) {
         onReleased = admitted.onReleased();
-        call = new Call(admitted.grpc(), admitted.intake(), this::onRoom, admitted.beforeStep());
+        call = new EtcdCall(admitted.grpc(), admitted.intake(), this::onRoom, admitted.beforeStep());
     }
 
     abstract void handle(byte[] request) throws CodecException;

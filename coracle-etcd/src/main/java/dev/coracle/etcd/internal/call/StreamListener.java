@@ -22,7 +22,7 @@ final class StreamListener extends CallListener {
      * @param lacksLeader returns true if the client has asked to be served only while there is a leader, and no leader
      *     is known
      */
-    StreamListener(Admitted admitted, Function<Call, StreamHandler> method, BooleanSupplier lacksLeader) {
+    StreamListener(Admitted admitted, Function<EtcdCall, StreamHandler> method, BooleanSupplier lacksLeader) {
         super(admitted);
         this.lacksLeader = lacksLeader;
         call.followState();
@@ -68,7 +68,7 @@ final class StreamListener extends CallListener {
     void onTick() {
         leaderlessTicks = lacksLeader.getAsBoolean() ? leaderlessTicks + 1 : 0;
         if (leaderlessTicks > MAX_LEADERLESS_TICKS) {
-            call.close(Errors.NO_LEADER);
+            call.close(EtcdErrors.NO_LEADER);
         } else {
             handler.onTick();
         }

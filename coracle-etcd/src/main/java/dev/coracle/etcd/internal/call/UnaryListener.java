@@ -1,8 +1,8 @@
 package dev.coracle.etcd.internal.call;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.etcd.internal.wire.Parser;
-import dev.coracle.etcd.internal.wire.Response;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.RequestParser;
 import io.grpc.Status;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -12,19 +12,19 @@ import org.jspecify.annotations.Nullable;
 final class UnaryListener<T> extends CallListener {
     private static final int MAX_WAITING_TICKS = 30;
 
-    private final Parser<T> parser;
-    private final Methods.Unary<T> method;
+    private final RequestParser<T> parser;
+    private final GrpcMethodRegistry.Unary<T> method;
     private @Nullable T request;
 
     /**
      * The future of the call's response. It is null before the request arrives. It becomes null again when the response
      * has been sent or dropped.
      */
-    private @Nullable CompletableFuture<Response> answer;
+    private @Nullable CompletableFuture<EtcdResponse> answer;
 
     private int waitingTicks;
 
-    UnaryListener(Admitted admitted, Parser<T> parser, Methods.Unary<T> method) {
+    UnaryListener(Admitted admitted, RequestParser<T> parser, GrpcMethodRegistry.Unary<T> method) {
         super(admitted);
         this.parser = parser;
         this.method = method;
@@ -44,12 +44,12 @@ final class UnaryListener<T> extends CallListener {
     }
 
     private void run() {
-        CompletableFuture<Response> pending = method.answer(Objects.requireNonNull(request), call);
+        CompletableFuture<EtcdResponse> pending = method.answer(Objects.requireNonNull(request), call);
         answer = pending;
         call.whenDone(pending, this::respond);
     }
 
-    private void respond(Response response) {
+    private void respond(EtcdResponse response) {
         answer = null;
         if (call.isRepeatable() ? call.maybeSend(response) : call.send(response)) {
             call.close(Status.OK);
@@ -59,7 +59,7 @@ final class UnaryListener<T> extends CallListener {
     @Override
     public void onHalfClose() {
         if (request == null && !call.intake().isEvicted()) {
-            call.guard(() -> call.close(Errors.NO_REQUEST));
+            call.guard(() -> call.close(EtcdErrors.NO_REQUEST));
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.coracle.etcd.internal.http;
 
-import dev.coracle.etcd.internal.call.Connection;
+import dev.coracle.etcd.internal.call.ClientConnectionState;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
@@ -55,13 +55,13 @@ final class Http1Connection extends ChannelDuplexHandler {
      */
     private static final int PIPELINE_TICKS = 30;
 
-    private final Gateway gateway;
-    private final Connection connection;
+    private final JsonApiGateway gateway;
+    private final ClientConnectionState connection;
 
     /** The pipelined data received after the request that is being served. Reading pauses while this is not empty. */
     private final Deque<HttpObject> waiting = new ArrayDeque<>(2);
 
-    private @Nullable Exchange exchange;
+    private @Nullable HttpToGrpcCallAdapter exchange;
 
     /** Whether a request has been partly received. */
     private boolean receiving;
@@ -76,7 +76,7 @@ final class Http1Connection extends ChannelDuplexHandler {
      */
     private int ticks;
 
-    Http1Connection(Gateway gateway, Connection connection) {
+    Http1Connection(JsonApiGateway gateway, ClientConnectionState connection) {
         this.gateway = gateway;
         this.connection = connection;
     }
@@ -128,7 +128,8 @@ final class Http1Connection extends ChannelDuplexHandler {
             receiving = true;
             closing = !HttpUtil.isKeepAlive(request);
             ticks = 0;
-            exchange = new Exchange(gateway, context, connection, new Reply(context, request.protocolVersion()));
+            exchange = new HttpToGrpcCallAdapter(
+                    gateway, context, connection, new Reply(context, request.protocolVersion()));
             if (failure == null) {
                 gateway.begin(exchange, request.method().name(), request.uri(), request.headers()::get);
             }
@@ -201,7 +202,7 @@ final class Http1Connection extends ChannelDuplexHandler {
         promise.trySuccess();
     }
 
-    private final class Reply implements Link {
+    private final class Reply implements HttpResponseSender {
         private final ChannelHandlerContext context;
         private final HttpVersion version;
 

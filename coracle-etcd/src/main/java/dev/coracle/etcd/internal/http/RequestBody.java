@@ -1,8 +1,8 @@
 package dev.coracle.etcd.internal.http;
 
-import dev.coracle.etcd.internal.call.Limits;
-import dev.coracle.etcd.internal.json.JsonRequests;
-import dev.coracle.etcd.internal.json.Message;
+import dev.coracle.etcd.internal.call.ServerResourceLimits;
+import dev.coracle.etcd.internal.json.JsonToProtobufTranslator;
+import dev.coracle.etcd.internal.json.ProtobufMessageSchema;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
@@ -18,11 +18,11 @@ final class RequestBody {
      * The maximum size of a request body, in bytes. It allows for the largest gRPC message in Base64, plus the
      * surrounding JSON.
      */
-    static final int MAX_BYTES = Limits.MAX_MESSAGE_BYTES / 2 * 3;
+    static final int MAX_BYTES = ServerResourceLimits.MAX_MESSAGE_BYTES / 2 * 3;
 
     private static final byte[] NONE = {};
 
-    private final Message type;
+    private final ProtobufMessageSchema type;
     private final boolean streamed;
     private byte[] bytes = NONE;
     private int length;
@@ -31,11 +31,11 @@ final class RequestBody {
      * The parser for the body's remaining messages. Null before the first message has been read, and again after the
      * last one.
      */
-    private @Nullable JsonRequests messages;
+    private @Nullable JsonToProtobufTranslator messages;
 
     private boolean exhausted;
 
-    RequestBody(Message type, boolean streamed) {
+    RequestBody(ProtobufMessageSchema type, boolean streamed) {
         this.type = type;
         this.streamed = streamed;
     }
@@ -69,7 +69,8 @@ final class RequestBody {
      * @throws io.grpc.StatusRuntimeException if the message is malformed or too large
      */
     byte[] next() {
-        JsonRequests rest = Objects.requireNonNullElseGet(messages, () -> new JsonRequests(type, bytes, length));
+        JsonToProtobufTranslator rest =
+                Objects.requireNonNullElseGet(messages, () -> new JsonToProtobufTranslator(type, bytes, length));
         messages = rest;
         byte[] message = rest.hasNext() || streamed ? rest.next() : NONE;
         if (!rest.hasNext()) {

@@ -3,7 +3,7 @@ package dev.coracle.etcd.internal.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.gson.stream.JsonWriter;
-import dev.coracle.etcd.internal.wire.Response;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
 import io.grpc.Status;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -16,11 +16,11 @@ import java.io.Writer;
  * A response that is translated from protobuf to JSON. The translation runs twice. The first pass only computes the
  * size, so that memory can be reserved for the JSON. The second pass writes the output.
  */
-public final class JsonResponse implements Response {
+public final class JsonResponse implements EtcdResponse {
     private static final int BUFFER_CHARS = 512;
 
-    private final Response bytes;
-    private final Message type;
+    private final EtcdResponse bytes;
+    private final ProtobufMessageSchema type;
     private final boolean streamed;
     private int size;
 
@@ -31,7 +31,7 @@ public final class JsonResponse implements Response {
      *     {@code result} field
      * @throws io.grpc.StatusRuntimeException if the response exceeds {@code maxBytes}
      */
-    public JsonResponse(Response bytes, Message type, boolean streamed, int maxBytes) {
+    public JsonResponse(EtcdResponse bytes, ProtobufMessageSchema type, boolean streamed, int maxBytes) {
         this.bytes = bytes;
         this.type = type;
         this.streamed = streamed;
@@ -51,7 +51,7 @@ public final class JsonResponse implements Response {
     public void writeTo(OutputStream target) throws IOException {
         Writer text = new BufferedWriter(new OutputStreamWriter(target, UTF_8), BUFFER_CHARS);
         text.write(streamed ? "{\"result\":" : "");
-        Translator translator = new Translator(type, new JsonWriter(text));
+        ProtobufToJsonTranslator translator = new ProtobufToJsonTranslator(type, new JsonWriter(text));
         bytes.writeTo(translator);
         translator.endMessage();
         text.write(streamed ? "}\n" : "");

@@ -1,16 +1,16 @@
 package dev.coracle.etcd.internal.port;
 
-import dev.coracle.etcd.internal.call.Limits;
-import dev.coracle.etcd.internal.call.Methods;
-import dev.coracle.etcd.internal.http.Gateway;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
+import dev.coracle.etcd.internal.call.ServerResourceLimits;
+import dev.coracle.etcd.internal.http.JsonApiGateway;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.node.transport.Waiting;
+import dev.coracle.node.transport.TerminationWaiter;
 import dev.coracle.transport.grpc.RevocableTrust;
-import dev.coracle.transport.grpc.internal.port.LoggedHosts;
-import dev.coracle.transport.grpc.internal.support.Libraries;
+import dev.coracle.transport.grpc.internal.port.WarningDeduplicator;
+import dev.coracle.transport.grpc.internal.support.LibraryCompatibilityCheck;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.tls.TlsFailures;
-import dev.coracle.transport.grpc.internal.tls.TlsGuard;
+import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
+import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
 import io.grpc.ServerCredentials;
@@ -64,15 +64,15 @@ public final class ClientPorts {
      */
     private static final long PERMITTED_PING_MILLIS = 2_500;
 
-    private final Limits limits;
+    private final ServerResourceLimits limits;
     private final EventLoopGroup loops;
     private final Semaphore connections;
     private final ChannelGroup http1;
-    private final LoggedHosts loggedHosts = new LoggedHosts();
+    private final WarningDeduplicator loggedHosts = new WarningDeduplicator();
     private final List<Server> servers = new ArrayList<>();
 
-    public ClientPorts(Limits limits) {
-        Libraries.prepare(true);
+    public ClientPorts(ServerResourceLimits limits) {
+        LibraryCompatibilityCheck.prepare(true);
         this.limits = limits;
         connections = new Semaphore(limits.connections());
         int threads = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors() / 2);
@@ -99,25 +99,26 @@ public final class ClientPorts {
     }
 
     /** Listens at a URL, and returns the port. */
-    public int listen(URI url, ServerCredentials credentials, Methods methods, Gateway gateway) throws IOException {
+    public int listen(URI url, ServerCredentials credentials, GrpcMethodRegistry methods, JsonApiGateway gateway)
+            throws IOException {
         HostPort named = ClientUrls.address(url);
         InetSocketAddress address = new InetSocketAddress(named.host(), named.port());
         if (address.isUnresolved()) {
             throw new IOException(url + ": unknown host");
         }
         Server server = NettyServerBuilder.forAddress(address, credentials)
-                .channelFactory(() -> new Acceptor(credentials, new Protocols(gateway, http1)))
+                .channelFactory(() -> new Acceptor(credentials, new HttpVersionDetector(gateway, http1)))
                 .bossEventLoopGroup(loops)
                 .workerEventLoopGroup(loops)
                 .directExecutor()
                 .fallbackHandlerRegistry(methods)
-                .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
+                .maxInboundMessageSize(ServerResourceLimits.MAX_MESSAGE_BYTES)
                 // gRPC clients silently queue calls that exceed the HTTP/2 limit on concurrent streams. Set that limit
                 // to twice the server's own limits, so that a client with too many calls hits the server's limits first
                 // and gets an error.
                 .maxConcurrentCallsPerConnection(2 * (limits.calls() + limits.streams()))
                 .flowControlWindow(WINDOW_BYTES)
-                .handshakeTimeout(Protocols.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
+                .handshakeTimeout(HttpVersionDetector.HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
                 .permitKeepAliveTime(PERMITTED_PING_MILLIS, TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true)
@@ -140,11 +141,11 @@ public final class ClientPorts {
         ChannelGroupFuture answered = loops.isShuttingDown() ? null : http1.close();
         endCalls.run();
         if (answered != null) {
-            Waiting.upTo(CLOSE_MILLIS, answered::await);
+            TerminationWaiter.upTo(CLOSE_MILLIS, answered::await);
         }
-        servers.forEach(server -> Waiting.upTo(CLOSE_MILLIS, server::awaitTermination));
+        servers.forEach(server -> TerminationWaiter.upTo(CLOSE_MILLIS, server::awaitTermination));
         servers.forEach(Server::shutdownNow);
-        Waiting.upTo(CLOSE_MILLIS, loops.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS)::await);
+        TerminationWaiter.upTo(CLOSE_MILLIS, loops.shutdownGracefully(0, CLOSE_MILLIS, TimeUnit.MILLISECONDS)::await);
     }
 
     private void logClosing(Channel channel, String reason) {
@@ -155,15 +156,15 @@ public final class ClientPorts {
     }
 
     /**
-     * A listening socket that enforces the limit on connections. On a TLS port, it also adds a {@code TlsGuard} handler
+     * A listening socket that enforces the limit on connections. On a TLS port, it also adds a {@code TlsConnectionMonitor} handler
      * to each connection, which reports TLS failures and closes connections that are no longer trusted.
      */
     private final class Acceptor extends NioServerSocketChannel {
-        private final Protocols protocols;
+        private final HttpVersionDetector protocols;
         private final boolean encrypted;
         private final @Nullable RevocableTrust trust;
 
-        Acceptor(ServerCredentials credentials, Protocols protocols) {
+        Acceptor(ServerCredentials credentials, HttpVersionDetector protocols) {
             this.protocols = protocols;
             encrypted = !(credentials instanceof InsecureServerCredentials);
             trust = credentials instanceof TlsServerCredentials tls
@@ -191,9 +192,9 @@ public final class ClientPorts {
                             new AdaptiveRecvByteBufAllocator(64, 2 << 10, MAX_READ_BYTES).maxMessagesPerRead(1));
             channel.pipeline().addLast(protocols.detector(encrypted));
             if (encrypted) {
-                channel.pipeline().addLast(TlsGuard.installer(trust, failure -> {
-                    if (!TlsFailures.isAbandoned(failure)) {
-                        logClosing(channel, String.valueOf(TlsFailures.describe(failure)));
+                channel.pipeline().addLast(TlsConnectionMonitor.installer(trust, failure -> {
+                    if (!TlsFailureMessages.isAbandoned(failure)) {
+                        logClosing(channel, String.valueOf(TlsFailureMessages.describe(failure)));
                     }
                 }));
             }

@@ -1,9 +1,9 @@
 package dev.coracle.etcd.internal.service;
 
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Errors;
-import dev.coracle.etcd.internal.call.Methods;
-import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.etcd.internal.call.EtcdErrors;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -15,15 +15,15 @@ public final class AuthService {
 
     private AuthService() {}
 
-    public static void addTo(Methods methods, Backend backend) {
+    public static void addTo(GrpcMethodRegistry methods, LocalStoreBackend backend) {
         methods.unary(
                 NAME + "Authenticate",
                 bytes -> bytes,
-                (unused, call) -> CompletableFuture.failedFuture(Errors.AUTH_NOT_ENABLED.asRuntimeException()));
+                (unused, call) -> CompletableFuture.failedFuture(EtcdErrors.AUTH_NOT_ENABLED.asRuntimeException()));
         methods.unary(
                 NAME + "AuthStatus",
                 bytes -> bytes,
                 (unused, call) ->
-                        CompletableFuture.completedFuture(backend.header().with(Responses.authDisabled())));
+                        CompletableFuture.completedFuture(backend.header().with(EtcdResponseFactory.authDisabled())));
     }
 }

@@ -1,82 +1,83 @@
 package dev.coracle.etcd.internal.service;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Call;
-import dev.coracle.etcd.internal.call.Errors;
-import dev.coracle.etcd.internal.call.Methods;
-import dev.coracle.etcd.internal.wire.Body;
-import dev.coracle.etcd.internal.wire.Parser;
-import dev.coracle.etcd.internal.wire.Parsers;
-import dev.coracle.etcd.internal.wire.Response;
-import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.EtcdErrors;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
+import dev.coracle.etcd.internal.wire.RequestParser;
+import dev.coracle.etcd.internal.wire.ResponseBodyWriter;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import java.util.concurrent.CompletableFuture;
 
 /** Implements etcd's {@code Election} service. */
 public final class ElectionService {
-    static final Parser<ByteString> ELECTION_NAME = Parsers.bytes("LeaderRequest", "name");
+    static final RequestParser<ByteString> ELECTION_NAME = EtcdRequestParsers.bytes("LeaderRequest", "name");
 
     private static final String NAME = "v3electionpb.Election/";
 
-    private final Backend backend;
-    private final Winners winners = new Winners();
-    private final QueueWrites writes = new QueueWrites();
+    private final LocalStoreBackend backend;
+    private final RecentLockOwners winners = new RecentLockOwners();
+    private final LockQueueWriteLimiter writes = new LockQueueWriteLimiter();
 
-    public ElectionService(Backend backend) {
+    public ElectionService(LocalStoreBackend backend) {
         this.backend = backend;
     }
 
-    public void addTo(Methods methods) {
-        methods.unary(NAME + "Campaign", Parsers::queueRequest, this::campaign);
-        methods.unary(NAME + "Proclaim", Parsers::proclamation, this::proclaim);
-        methods.unary(NAME + "Resign", Parsers::proclamation, this::resign);
+    public void addTo(GrpcMethodRegistry methods) {
+        methods.unary(NAME + "Campaign", EtcdRequestParsers::queueRequest, this::campaign);
+        methods.unary(NAME + "Proclaim", EtcdRequestParsers::proclamation, this::proclaim);
+        methods.unary(NAME + "Resign", EtcdRequestParsers::proclamation, this::resign);
         methods.unary(NAME + "Leader", ELECTION_NAME, this::leader);
-        methods.stream(NAME + "Observe", call -> new ObserveStream(backend, call));
+        methods.stream(NAME + "Observe", call -> new ElectionObserverStream(backend, call));
     }
 
-    private CompletableFuture<Response> campaign(Parsers.QueueRequest request, Call call) {
-        return new Contender(backend, winners, writes, call, request, true)
+    private CompletableFuture<EtcdResponse> campaign(EtcdRequestParsers.QueueRequest request, EtcdCall call) {
+        return new LockOrElectionWaiter(backend, winners, writes, call, request, true)
                 .run()
-                .thenApply(won -> backend.header(won.revision()).with(Responses.elected(won.place())));
+                .thenApply(won -> backend.header(won.revision()).with(EtcdResponseFactory.elected(won.place())));
     }
 
-    private CompletableFuture<Response> proclaim(Parsers.Proclamation request, Call call) {
-        Parsers.LeaderKey place = placeOf(request);
+    private CompletableFuture<EtcdResponse> proclaim(EtcdRequestParsers.Proclamation request, EtcdCall call) {
+        EtcdRequestParsers.LeaderKey place = placeOf(request);
         Op.Put put = Op.put(place.key(), request.value()).withLease(place.lease());
-        return backend.runOnce(Queues.ifPresent(place).then(put)).thenApply(result -> {
+        return backend.runOnce(LockQueueKeys.ifPresent(place).then(put)).thenApply(result -> {
             if (!result.succeeded()) {
-                throw Errors.NOT_ELECTED.asRuntimeException();
+                throw EtcdErrors.NOT_ELECTED.asRuntimeException();
             }
-            return backend.header(result.revision()).with(Body.EMPTY);
+            return backend.header(result.revision()).with(ResponseBodyWriter.EMPTY);
         });
     }
 
-    private CompletableFuture<Response> resign(Parsers.Proclamation request, Call call) {
-        return backend.runOnce(Queues.removal(placeOf(request)))
-                .thenApply(result -> backend.header(result.revision()).with(Body.EMPTY));
+    private CompletableFuture<EtcdResponse> resign(EtcdRequestParsers.Proclamation request, EtcdCall call) {
+        return backend.runOnce(LockQueueKeys.removal(placeOf(request)))
+                .thenApply(result -> backend.header(result.revision()).with(ResponseBodyWriter.EMPTY));
     }
 
-    private static Parsers.LeaderKey placeOf(Parsers.Proclamation request) {
-        Parsers.LeaderKey place = request.leader();
+    private static EtcdRequestParsers.LeaderKey placeOf(EtcdRequestParsers.Proclamation request) {
+        EtcdRequestParsers.LeaderKey place = request.leader();
         if (place == null) {
-            throw Errors.NO_LEADER_KEY.asRuntimeException();
+            throw EtcdErrors.NO_LEADER_KEY.asRuntimeException();
         }
         return place;
     }
 
-    private CompletableFuture<Response> leader(ByteString name, Call call) {
+    private CompletableFuture<EtcdResponse> leader(ByteString name, EtcdCall call) {
         call.allowRepetition();
         return backend.latestState()
                 .thenApplyAsync(
                         state -> {
-                            KeyValue first =
-                                    backend.feed().queues().first(state.history(), state.revision(), Queues.of(name));
+                            KeyValue first = backend.feed()
+                                    .queues()
+                                    .first(state.history(), state.revision(), LockQueueKeys.of(name));
                             if (first == null) {
-                                throw Errors.NOBODY_ELECTED.asRuntimeException();
+                                throw EtcdErrors.NOBODY_ELECTED.asRuntimeException();
                             }
-                            return backend.header(state.revision()).with(Responses.leader(first));
+                            return backend.header(state.revision()).with(EtcdResponseFactory.leader(first));
                         },
                         call);
     }

@@ -2,12 +2,12 @@ package dev.coracle.etcd.internal.service;
 
 import com.google.protobuf.ByteString;
 import dev.coracle.codec.CodecException;
-import dev.coracle.etcd.internal.call.Call;
-import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
 import dev.coracle.etcd.internal.call.StreamHandler;
-import dev.coracle.etcd.internal.wire.Parser;
-import dev.coracle.etcd.internal.wire.Parsers;
-import dev.coracle.etcd.internal.wire.Response;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.RequestParser;
 import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,13 +18,13 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class HealthService {
     private static final String NAME = "grpc.health.v1.Health/";
-    private static final Parser<ByteString> SERVICE = Parsers.bytes("HealthCheckRequest", "service");
+    private static final RequestParser<ByteString> SERVICE = EtcdRequestParsers.bytes("HealthCheckRequest", "service");
     private static final int SERVING = 1;
     private static final int SERVICE_UNKNOWN = 3;
 
     private HealthService() {}
 
-    public static void addTo(Methods methods) {
+    public static void addTo(GrpcMethodRegistry methods) {
         methods.unary(NAME + "Check", SERVICE, (service, call) -> {
             if (!service.isEmpty()) {
                 throw Status.NOT_FOUND.withDescription("unknown service").asRuntimeException();
@@ -34,15 +34,15 @@ public final class HealthService {
         methods.stream(NAME + "Watch", Watch::new);
     }
 
-    private static Response status(ByteString service) {
-        return Response.of(out -> out.int64(1, service.isEmpty() ? SERVING : SERVICE_UNKNOWN));
+    private static EtcdResponse status(ByteString service) {
+        return EtcdResponse.of(out -> out.int64(1, service.isEmpty() ? SERVING : SERVICE_UNKNOWN));
     }
 
     /**
      * Handles the health service's streaming {@code Watch} call. It sends the serving status once, and keeps the stream
      * open until the server closes.
      */
-    private record Watch(Call call) implements StreamHandler {
+    private record Watch(EtcdCall call) implements StreamHandler {
         @Override
         public void onRequest(byte[] request) throws CodecException {
             call.send(status(SERVICE.parse(request)));

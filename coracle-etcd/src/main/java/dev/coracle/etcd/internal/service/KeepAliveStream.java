@@ -1,13 +1,13 @@
 package dev.coracle.etcd.internal.service;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Call;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
 import dev.coracle.etcd.internal.call.StreamHandler;
-import dev.coracle.etcd.internal.wire.Parser;
-import dev.coracle.etcd.internal.wire.Parsers;
-import dev.coracle.etcd.internal.wire.Response;
-import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
+import dev.coracle.etcd.internal.wire.RequestParser;
 import dev.coracle.store.internal.model.StoreResponse;
 import io.grpc.Status;
 import java.util.ArrayDeque;
@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * order.
  */
 final class KeepAliveStream implements StreamHandler {
-    private static final Parser<Long> LEASE_ID = Parsers.number("LeaseKeepAliveRequest", "ID");
+    private static final RequestParser<Long> LEASE_ID = EtcdRequestParsers.number("LeaseKeepAliveRequest", "ID");
     private static final int MAX_UNANSWERED = 128;
 
     /**
@@ -29,15 +29,15 @@ final class KeepAliveStream implements StreamHandler {
      */
     private static final int MAX_UNDER_WAY = 4096;
 
-    private final Backend backend;
-    private final Call call;
+    private final LocalStoreBackend backend;
+    private final EtcdCall call;
     private final AtomicInteger underWay;
-    private final Deque<CompletableFuture<Response>> unanswered = new ArrayDeque<>();
+    private final Deque<CompletableFuture<EtcdResponse>> unanswered = new ArrayDeque<>();
     private boolean expectsRequest = true;
     private boolean halfClosed;
 
     /** Creates a handler. All streams share {@code underWay}, the number of renewals that are waiting for the store. */
-    KeepAliveStream(Backend backend, Call call, AtomicInteger underWay) {
+    KeepAliveStream(LocalStoreBackend backend, EtcdCall call, AtomicInteger underWay) {
         this.backend = backend;
         this.call = call;
         this.underWay = underWay;
@@ -49,7 +49,7 @@ final class KeepAliveStream implements StreamHandler {
         underWay.incrementAndGet();
         // Retry during an election instead of ending the stream, because clients would pause all their renewals before
         // opening a new stream.
-        CompletableFuture<Response> answer = backend.repeating(() -> renew(id))
+        CompletableFuture<EtcdResponse> answer = backend.repeating(() -> renew(id))
                 .whenComplete((reply, failure) -> underWay.decrementAndGet())
                 .thenApply(this::renewed)
                 .exceptionally(LeaseService.ifUnknown(backend, id, 0));
@@ -65,13 +65,13 @@ final class KeepAliveStream implements StreamHandler {
                 : CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
     }
 
-    private Response renewed(StoreResponse reply) {
+    private EtcdResponse renewed(StoreResponse reply) {
         StoreResponse.OfLease renewed = (StoreResponse.OfLease) reply;
         // Report at least one second. Leases granted through the Java API may be shorter, and 0 would mean that the
         // lease has expired.
         long ttlSeconds = Math.max(1, renewed.lease().ttl().toSeconds());
         return backend.header(renewed.revision())
-                .with(Responses.lease(renewed.lease().id(), ttlSeconds));
+                .with(EtcdResponseFactory.lease(renewed.lease().id(), ttlSeconds));
     }
 
     @Override

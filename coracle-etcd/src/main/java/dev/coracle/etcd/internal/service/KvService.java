@@ -1,12 +1,12 @@
 package dev.coracle.etcd.internal.service;
 
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Call;
-import dev.coracle.etcd.internal.call.Methods;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
 import dev.coracle.etcd.internal.wire.KvRequest;
-import dev.coracle.etcd.internal.wire.Parsers;
-import dev.coracle.etcd.internal.wire.Response;
-import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
 import dev.coracle.store.Span;
@@ -30,7 +30,7 @@ public final class KvService {
     /** The read that {@code etcdctl endpoint health} performs. */
     private static final Op.Txn PROBE = Op.all(Op.get(Span.of("health")));
 
-    private final Backend backend;
+    private final LocalStoreBackend backend;
     private final long maxReadBytes;
 
     /**
@@ -39,12 +39,12 @@ public final class KvService {
      * @param maxReadBytes the maximum size of a read's result; without it, a transaction could read the whole store 128
      *     times
      */
-    public KvService(Backend backend, long maxReadBytes) {
+    public KvService(LocalStoreBackend backend, long maxReadBytes) {
         this.backend = backend;
         this.maxReadBytes = maxReadBytes;
     }
 
-    public void addTo(Methods methods) {
+    public void addTo(GrpcMethodRegistry methods) {
         methods.unary(NAME + "Range", KvRequest::parseRange, this::single);
         methods.stream(
                 NAME + "RangeStream",
@@ -52,14 +52,15 @@ public final class KvService {
         methods.unary(NAME + "Put", KvRequest::parsePut, this::single);
         methods.unary(NAME + "DeleteRange", KvRequest::parseDelete, this::single);
         methods.unary(NAME + "Txn", KvRequest::parseTxn, (request, call) -> run(request, call, this::respond));
-        methods.unary(NAME + "Compact", Parsers.number("CompactionRequest", "revision"), this::compact);
+        methods.unary(NAME + "Compact", EtcdRequestParsers.number("CompactionRequest", "revision"), this::compact);
     }
 
-    private CompletableFuture<Response> single(KvRequest request, Call call) {
+    private CompletableFuture<EtcdResponse> single(KvRequest request, EtcdCall call) {
         return run(request, call, result -> respond(result.results().get(0)));
     }
 
-    private CompletableFuture<Response> run(KvRequest request, Call call, Function<Result.Txn, Response> responder) {
+    private CompletableFuture<EtcdResponse> run(
+            KvRequest request, EtcdCall call, Function<Result.Txn, EtcdResponse> responder) {
         Op.Txn txn = request.txn();
         if (StoreRequestValidator.mayWrite(txn)) {
             Request.Write write = new Request.Write(txn);
@@ -71,7 +72,7 @@ public final class KvService {
         if (txn.equals(PROBE)) {
             call.connection().beginProbe();
         }
-        Function<StoreState, Response> read = state -> {
+        Function<StoreState, EtcdResponse> read = state -> {
             if (!call.isOpen()) {
                 throw Status.CANCELLED.asRuntimeException();
             }
@@ -111,16 +112,16 @@ public final class KvService {
                                 && state.keys().ascending(get.span()).size() <= SHORT_READ_KEYS));
     }
 
-    private Response onlyChunk(Result.Txn result) {
-        return Responses.lastChunk(
+    private EtcdResponse onlyChunk(Result.Txn result) {
+        return EtcdResponseFactory.lastChunk(
                 backend.header(result.revision()), (Result.Get) result.results().get(0));
     }
 
-    private Response respond(Result result) {
-        return backend.header(result.revision()).with(Responses.result(result));
+    private EtcdResponse respond(Result result) {
+        return backend.header(result.revision()).with(EtcdResponseFactory.result(result));
     }
 
-    private CompletableFuture<Response> compact(long revision, Call call) {
+    private CompletableFuture<EtcdResponse> compact(long revision, EtcdCall call) {
         return backend.once(new Request.Compact(revision)).thenApply(backend::done);
     }
 }

@@ -1,11 +1,11 @@
 package dev.coracle.etcd.internal.service;
 
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Call;
-import dev.coracle.etcd.internal.call.Methods;
-import dev.coracle.etcd.internal.wire.Parsers;
-import dev.coracle.etcd.internal.wire.Response;
-import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
 import dev.coracle.store.StoreException;
 import dev.coracle.store.internal.client.StoreExceptionFactory;
 import dev.coracle.store.internal.model.Request;
@@ -28,44 +28,44 @@ public final class LeaseService {
 
     private static final long UNKNOWN_LEASE_TTL = -1;
 
-    private final Backend backend;
+    private final LocalStoreBackend backend;
     private final AtomicInteger renewalsUnderWay = new AtomicInteger();
 
-    public LeaseService(Backend backend) {
+    public LeaseService(LocalStoreBackend backend) {
         this.backend = backend;
     }
 
-    public void addTo(Methods methods) {
-        methods.unary(NAME + "LeaseGrant", Parsers::grant, this::grant);
-        methods.unary(NAME + "LeaseRevoke", Parsers.number("LeaseRevokeRequest", "ID"), this::revoke);
-        methods.unary(NAME + "LeaseTimeToLive", Parsers::inspect, this::timeToLive);
+    public void addTo(GrpcMethodRegistry methods) {
+        methods.unary(NAME + "LeaseGrant", EtcdRequestParsers::grant, this::grant);
+        methods.unary(NAME + "LeaseRevoke", EtcdRequestParsers.number("LeaseRevokeRequest", "ID"), this::revoke);
+        methods.unary(NAME + "LeaseTimeToLive", EtcdRequestParsers::inspect, this::timeToLive);
         methods.unary(NAME + "LeaseLeases", bytes -> bytes, (unused, call) -> list(call));
         methods.stream(NAME + "LeaseKeepAlive", call -> new KeepAliveStream(backend, call, renewalsUnderWay));
     }
 
-    private CompletableFuture<Response> grant(Parsers.Grant request, Call call) {
+    private CompletableFuture<EtcdResponse> grant(EtcdRequestParsers.Grant request, EtcdCall call) {
         // toMillis() returns Long.MAX_VALUE instead of overflowing, so the store reliably refuses a TTL that is too
         // large.
         long ttlMillis = TimeUnit.SECONDS.toMillis(Math.max(MIN_TTL_SECONDS, request.ttlSeconds()));
         return backend.once(new Request.Grant(request.id(), ttlMillis)).thenApply(reply -> {
             StoreResponse.OfLease granted = (StoreResponse.OfLease) reply;
             return backend.header(granted.revision())
-                    .with(Responses.lease(
+                    .with(EtcdResponseFactory.lease(
                             granted.lease().id(), granted.lease().ttl().toSeconds()));
         });
     }
 
-    private CompletableFuture<Response> revoke(long id, Call call) {
+    private CompletableFuture<EtcdResponse> revoke(long id, EtcdCall call) {
         return backend.once(new Request.Revoke(id)).thenApply(backend::done);
     }
 
-    private CompletableFuture<Response> timeToLive(Request.Inspect request, Call call) {
+    private CompletableFuture<EtcdResponse> timeToLive(Request.Inspect request, EtcdCall call) {
         call.allowRepetition();
         return backend.repeating(() -> backend.requests().ask(request))
                 .thenApplyAsync(
                         reply -> {
                             StoreResponse.OfLease found = (StoreResponse.OfLease) reply;
-                            return backend.header(found.revision()).with(Responses.timeToLive(found.lease()));
+                            return backend.header(found.revision()).with(EtcdResponseFactory.timeToLive(found.lease()));
                         },
                         backend.readers())
                 .exceptionally(ifUnknown(backend, request.id(), UNKNOWN_LEASE_TTL));
@@ -75,20 +75,21 @@ public final class LeaseService {
      * Returns an exception handler that converts a "lease not found" failure into a normal lease response that reports
      * {@code ttlSeconds}. The handler rethrows all other failures.
      */
-    static Function<Throwable, Response> ifUnknown(Backend backend, long id, long ttlSeconds) {
+    static Function<Throwable, EtcdResponse> ifUnknown(LocalStoreBackend backend, long id, long ttlSeconds) {
         return failure -> {
             if (!StoreExceptionFactory.is(StoreException.Kind.LEASE_NOT_FOUND, failure)) {
                 throw new CompletionException(failure);
             }
-            return backend.header().with(Responses.lease(id, ttlSeconds));
+            return backend.header().with(EtcdResponseFactory.lease(id, ttlSeconds));
         };
     }
 
-    private CompletableFuture<Response> list(Call call) {
+    private CompletableFuture<EtcdResponse> list(EtcdCall call) {
         call.allowRepetition();
         return backend.latestState()
                 .thenApplyAsync(
-                        state -> backend.header(state.revision()).with(Responses.leases(byRemainingTime(state))),
+                        state -> backend.header(state.revision())
+                                .with(EtcdResponseFactory.leases(byRemainingTime(state))),
                         backend.readers());
     }
 

@@ -1,13 +1,13 @@
 package dev.coracle.etcd.internal.service;
 
 import com.google.protobuf.ByteString;
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Call;
-import dev.coracle.etcd.internal.call.Methods;
-import dev.coracle.etcd.internal.wire.Body;
-import dev.coracle.etcd.internal.wire.Parsers;
-import dev.coracle.etcd.internal.wire.Response;
-import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.GrpcMethodRegistry;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
+import dev.coracle.etcd.internal.wire.ResponseBodyWriter;
 import dev.coracle.store.Op;
 import dev.coracle.store.Span;
 import java.util.concurrent.CompletableFuture;
@@ -16,28 +16,28 @@ import java.util.concurrent.CompletableFuture;
 public final class LockService {
     private static final String NAME = "v3lockpb.Lock/";
 
-    private final Backend backend;
-    private final Winners winners = new Winners();
-    private final QueueWrites writes = new QueueWrites();
+    private final LocalStoreBackend backend;
+    private final RecentLockOwners winners = new RecentLockOwners();
+    private final LockQueueWriteLimiter writes = new LockQueueWriteLimiter();
 
-    public LockService(Backend backend) {
+    public LockService(LocalStoreBackend backend) {
         this.backend = backend;
     }
 
-    public void addTo(Methods methods) {
-        methods.unary(NAME + "Lock", Parsers::queueRequest, this::lock);
-        methods.unary(NAME + "Unlock", Parsers.bytes("UnlockRequest", "key"), this::unlock);
+    public void addTo(GrpcMethodRegistry methods) {
+        methods.unary(NAME + "Lock", EtcdRequestParsers::queueRequest, this::lock);
+        methods.unary(NAME + "Unlock", EtcdRequestParsers.bytes("UnlockRequest", "key"), this::unlock);
     }
 
-    private CompletableFuture<Response> lock(Parsers.QueueRequest request, Call call) {
-        return new Contender(backend, winners, writes, call, request, false)
+    private CompletableFuture<EtcdResponse> lock(EtcdRequestParsers.QueueRequest request, EtcdCall call) {
+        return new LockOrElectionWaiter(backend, winners, writes, call, request, false)
                 .run()
                 .thenApply(won -> backend.header(won.revision())
-                        .with(Responses.locked(won.place().key())));
+                        .with(EtcdResponseFactory.locked(won.place().key())));
     }
 
-    private CompletableFuture<Response> unlock(ByteString key, Call call) {
+    private CompletableFuture<EtcdResponse> unlock(ByteString key, EtcdCall call) {
         return backend.runOnce(Op.all(Op.delete(Span.of(key))))
-                .thenApply(result -> backend.header(result.revision()).with(Body.EMPTY));
+                .thenApply(result -> backend.header(result.revision()).with(ResponseBodyWriter.EMPTY));
     }
 }

@@ -1,13 +1,13 @@
 package dev.coracle.etcd.internal.service;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Call;
-import dev.coracle.etcd.internal.call.Errors;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.EtcdErrors;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
 import dev.coracle.etcd.internal.call.StreamHandler;
+import dev.coracle.etcd.internal.wire.EtcdResponse;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
 import dev.coracle.etcd.internal.wire.KvRequest;
-import dev.coracle.etcd.internal.wire.Response;
-import dev.coracle.etcd.internal.wire.Responses;
 import dev.coracle.store.KeyValue;
 import dev.coracle.store.Op;
 import dev.coracle.store.Result;
@@ -26,11 +26,11 @@ import org.jspecify.annotations.Nullable;
  * client costs no memory. As in etcd, the call fails if its revision is compacted in the meantime.
  */
 final class RangeStream implements StreamHandler {
-    private final Backend backend;
-    private final Call call;
+    private final LocalStoreBackend backend;
+    private final EtcdCall call;
 
     /** Reads a whole key range without splitting it. */
-    private final Function<KvRequest, CompletableFuture<Response>> wholeRange;
+    private final Function<KvRequest, CompletableFuture<EtcdResponse>> wholeRange;
 
     /**
      * The read operation for the part of the range that has not been sent. Null until the request has arrived and this
@@ -43,7 +43,8 @@ final class RangeStream implements StreamHandler {
     private long headerRevision;
     private long sentEntries;
 
-    RangeStream(Backend backend, Call call, Function<KvRequest, CompletableFuture<Response>> wholeRange) {
+    RangeStream(
+            LocalStoreBackend backend, EtcdCall call, Function<KvRequest, CompletableFuture<EtcdResponse>> wholeRange) {
         this.wholeRange = wholeRange;
         this.backend = backend;
         this.call = call;
@@ -84,7 +85,7 @@ final class RangeStream implements StreamHandler {
     @Override
     public void onHalfClose() {
         if (!requested) {
-            call.close(Errors.NO_REQUEST);
+            call.close(EtcdErrors.NO_REQUEST);
         }
     }
 
@@ -111,10 +112,10 @@ final class RangeStream implements StreamHandler {
         List<KeyValue> entries = page.entries();
         if (!page.more() || entries.size() == get.limit()) {
             Result.Get last = new Result.Get(headerRevision, entries, sentEntries + page.count(), page.more());
-            if (call.maybeSend(Responses.lastChunk(backend.header(headerRevision), last))) {
+            if (call.maybeSend(EtcdResponseFactory.lastChunk(backend.header(headerRevision), last))) {
                 call.close(Status.OK);
             }
-        } else if (call.maybeSend(Responses.chunk(entries))) {
+        } else if (call.maybeSend(EtcdResponseFactory.chunk(entries))) {
             sentEntries += entries.size();
             rest = get.withSpan(get.span().after(entries.get(entries.size() - 1).key()))
                     .withLimit(Math.max(0, get.limit() - entries.size()));

@@ -1,14 +1,14 @@
 package dev.coracle.etcd.internal.watch;
 
 import dev.coracle.codec.CodecException;
-import dev.coracle.etcd.internal.call.Backend;
-import dev.coracle.etcd.internal.call.Call;
-import dev.coracle.etcd.internal.call.Errors;
-import dev.coracle.etcd.internal.call.Places;
+import dev.coracle.etcd.internal.call.ConcurrencyLimiter;
+import dev.coracle.etcd.internal.call.EtcdCall;
+import dev.coracle.etcd.internal.call.EtcdErrors;
+import dev.coracle.etcd.internal.call.LocalStoreBackend;
 import dev.coracle.etcd.internal.call.StreamHandler;
-import dev.coracle.etcd.internal.wire.Body;
-import dev.coracle.etcd.internal.wire.Parsers;
-import dev.coracle.etcd.internal.wire.Responses;
+import dev.coracle.etcd.internal.wire.EtcdRequestParsers;
+import dev.coracle.etcd.internal.wire.EtcdResponseFactory;
+import dev.coracle.etcd.internal.wire.ResponseBodyWriter;
 import dev.coracle.etcd.internal.wire.WatchRequest;
 import dev.coracle.store.internal.model.StoreState;
 import java.time.Duration;
@@ -32,17 +32,17 @@ public final class WatchStream implements StreamHandler {
      */
     private static final int PAGES_PER_PASS = 64;
 
-    private record Notice(long revision, Body body) {}
+    private record Notice(long revision, ResponseBodyWriter body) {}
 
-    private final Backend backend;
-    private final Call call;
-    private final Places.Share places;
+    private final LocalStoreBackend backend;
+    private final EtcdCall call;
+    private final ConcurrencyLimiter.Share places;
     private final long maxResponseBytes;
     private final Duration progressInterval;
-    private final Map<Long, Watcher> watchers = new HashMap<>();
+    private final Map<Long, WatchSubscription> watchers = new HashMap<>();
 
     /** The watches that may have events to read, in round-robin order. */
-    private final Set<Watcher> due = new LinkedHashSet<>();
+    private final Set<WatchSubscription> due = new LinkedHashSet<>();
 
     /**
      * The queued responses that carry no events, such as confirmations and progress notifications. The queue stays
@@ -62,7 +62,7 @@ public final class WatchStream implements StreamHandler {
      */
     private boolean fragmenting;
 
-    public WatchStream(Backend backend, Call call, long maxResponseBytes, Duration progressInterval) {
+    public WatchStream(LocalStoreBackend backend, EtcdCall call, long maxResponseBytes, Duration progressInterval) {
         this.backend = backend;
         this.call = call;
         this.maxResponseBytes = maxResponseBytes;
@@ -73,7 +73,7 @@ public final class WatchStream implements StreamHandler {
 
     @Override
     public void onRequest(byte[] bytes) throws CodecException {
-        WatchRequest parsed = Parsers.watch(bytes);
+        WatchRequest parsed = EtcdRequestParsers.watch(bytes);
         call.whenDone(backend.startedState(), unused -> {
             request = parsed;
             schedulePass();
@@ -97,9 +97,9 @@ public final class WatchStream implements StreamHandler {
     private void notifyIdleWatchers() {
         if (!fragmenting && flush()) {
             StoreState state = backend.feed().state();
-            for (Watcher watcher : watchers.values()) {
+            for (WatchSubscription watcher : watchers.values()) {
                 if (watcher.endPeriod(state)) {
-                    add(state, Responses.events(watcher.id, List.of(), false));
+                    add(state, EtcdResponseFactory.events(watcher.id, List.of(), false));
                 }
             }
             schedulePass();
@@ -149,16 +149,16 @@ public final class WatchStream implements StreamHandler {
         return false;
     }
 
-    private void add(StoreState state, Body body) {
+    private void add(StoreState state, ResponseBodyWriter body) {
         outbox.addLast(new Notice(state.revision(), body));
     }
 
-    private void advance(Watcher watcher, StoreState state) {
-        Watcher.Next next = watcher.peek(state, maxResponseBytes);
-        if (next instanceof Watcher.End end) {
+    private void advance(WatchSubscription watcher, StoreState state) {
+        WatchSubscription.Next next = watcher.peek(state, maxResponseBytes);
+        if (next instanceof WatchSubscription.End end) {
             remove(watcher);
             add(state, end.response());
-        } else if (next instanceof Watcher.Batch batch && maybeSend(watcher, batch, state)) {
+        } else if (next instanceof WatchSubscription.Batch batch && maybeSend(watcher, batch, state)) {
             watcher.pass(batch);
             fragmenting = batch.isContinued();
             if (!fragmenting) {
@@ -170,49 +170,50 @@ public final class WatchStream implements StreamHandler {
         }
     }
 
-    private boolean maybeSend(Watcher watcher, Watcher.Batch batch, StoreState state) {
+    private boolean maybeSend(WatchSubscription watcher, WatchSubscription.Batch batch, StoreState state) {
         return batch.events().isEmpty()
                 || call.maybeSend(backend.header(state.revision())
-                        .with(Responses.events(watcher.id, batch.events(), batch.isContinued())));
+                        .with(EtcdResponseFactory.events(watcher.id, batch.events(), batch.isContinued())));
     }
 
     private void serve(WatchRequest taken, StoreState state) {
         if (taken instanceof WatchRequest.Create create) {
             add(state, create(create, state));
         } else if (taken instanceof WatchRequest.Cancel cancel) {
-            Watcher watcher = watchers.get(cancel.id());
+            WatchSubscription watcher = watchers.get(cancel.id());
             if (watcher != null) {
                 remove(watcher);
-                add(state, Responses.watchCanceled(watcher.id, 0));
+                add(state, EtcdResponseFactory.watchCanceled(watcher.id, 0));
             }
         } else if (taken instanceof WatchRequest.Progress) {
             progressRequested = true;
         }
     }
 
-    private Body create(WatchRequest.Create options, StoreState state) {
+    private ResponseBodyWriter create(WatchRequest.Create options, StoreState state) {
         if (options.start() < 0) {
-            return Responses.watchRefused(String.valueOf(Errors.COMPACTED.getDescription()));
+            return EtcdResponseFactory.watchRefused(String.valueOf(EtcdErrors.COMPACTED.getDescription()));
         } else if (options.span().isEmpty()) {
-            return Responses.watchRefused("mvcc: watcher range is empty");
+            return EtcdResponseFactory.watchRefused("mvcc: watcher range is empty");
         } else if (options.id() != 0 && watchers.containsKey(options.id())) {
-            return Responses.watchRefused("mvcc: duplicate watch ID provided on the WatchStream");
+            return EtcdResponseFactory.watchRefused("mvcc: duplicate watch ID provided on the WatchStream");
         }
-        int weight = Watcher.weightOf(options.span());
+        int weight = WatchSubscription.weightOf(options.span());
         if (!places.maybeTake(weight)) {
-            return Responses.watchRefused(String.valueOf(Errors.TOO_MANY_REQUESTS.getDescription()));
+            return EtcdResponseFactory.watchRefused(String.valueOf(EtcdErrors.TOO_MANY_REQUESTS.getDescription()));
         }
         long id = options.id() == 0 ? unusedId() : options.id();
         long start = options.start() == 0 ? state.revision() + 1 : options.start();
-        Cursor cursor = new Cursor(backend.feed(), options.span(), start, state, call, () -> wake(id));
-        Watcher watcher = new Watcher(id, options, cursor);
+        WatchHistoryCursor cursor =
+                new WatchHistoryCursor(backend.feed(), options.span(), start, state, call, () -> wake(id));
+        WatchSubscription watcher = new WatchSubscription(id, options, cursor);
         watchers.put(id, watcher);
         due.add(watcher);
         if (options.notifiesProgress() && !timerStarted) {
             timerStarted = true;
             call.repeat(this::notifyIdleWatchers, progressInterval);
         }
-        return Responses.watchCreated(id);
+        return EtcdResponseFactory.watchCreated(id);
     }
 
     private long unusedId() {
@@ -224,18 +225,18 @@ public final class WatchStream implements StreamHandler {
 
     private void wake(long id) {
         // Since the wake-up was scheduled, the watch may have been canceled and its ID reused.
-        Watcher watcher = watchers.get(id);
+        WatchSubscription watcher = watchers.get(id);
         if (watcher != null && !watcher.cursor.isWaiting()) {
             due.add(watcher);
             schedulePass();
         }
     }
 
-    private void remove(Watcher watcher) {
+    private void remove(WatchSubscription watcher) {
         watcher.cursor.close();
         watchers.remove(watcher.id);
         due.remove(watcher);
-        places.release(Watcher.weightOf(watcher.cursor.span()));
+        places.release(WatchSubscription.weightOf(watcher.cursor.span()));
     }
 
     private void maybeReportProgress(StoreState state) {
@@ -246,7 +247,7 @@ public final class WatchStream implements StreamHandler {
             progressRequested = false;
         } else if (watchers.values().stream().allMatch(watcher -> watcher.cursor.hasReached(state))) {
             progressRequested = false;
-            add(state, Responses.events(Responses.NO_WATCH, List.of(), false));
+            add(state, EtcdResponseFactory.events(EtcdResponseFactory.NO_WATCH, List.of(), false));
         }
     }
 }

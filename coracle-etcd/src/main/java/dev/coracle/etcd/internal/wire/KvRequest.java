@@ -20,9 +20,11 @@ import java.util.stream.Stream;
 public record KvRequest(Op.Txn txn, boolean serializable) {
     private static final int SORT_ORDER = 5;
     private static final int SERIALIZABLE = 7;
-    private static final Schema RANGE =
-            new Schema("RangeRequest").number(SORT_ORDER, "sort_order").number(SERIALIZABLE, "serializable");
-    private static final Schema OPERATION = new Schema("RequestOp").bytes(1, "request_range");
+    private static final ProtobufRequestSchema RANGE = new ProtobufRequestSchema("RangeRequest")
+            .number(SORT_ORDER, "sort_order")
+            .number(SERIALIZABLE, "serializable");
+    private static final ProtobufRequestSchema OPERATION =
+            new ProtobufRequestSchema("RequestOp").bytes(1, "request_range");
 
     /** A decoder that determines whether all operations of a transaction are serializable range reads. */
     private static final Codec<Boolean> ALL_SERIALIZABLE = new Codec<>(Presence.IMPLICIT) {

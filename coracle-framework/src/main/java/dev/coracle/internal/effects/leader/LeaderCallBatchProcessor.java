@@ -15,7 +15,7 @@ import dev.coracle.internal.state.CoracleLogFormat;
 import dev.coracle.internal.state.RunningCommandTracker;
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Check;
 import java.time.Instant;
 import java.util.List;
@@ -292,7 +292,7 @@ public final class LeaderCallBatchProcessor<C, R extends @Nullable Object>
             // Send the responses without the usual watchdog that detects blocked callbacks. The watchdog is not needed,
             // because no application callbacks run here. It also uses a real thread, which would interfere with a
             // simulation.
-            Burst.runUnwatched(
+            FlushBatcher.runUnwatched(
                     answers.size(),
                     () -> answers.forEach(each -> each.call().reply().done(each.answer())));
         } finally {

@@ -1,7 +1,7 @@
 package dev.coracle.node.internal.apply;
 
-import dev.coracle.node.internal.request.Request;
-import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.node.internal.request.NodeRequest;
+import dev.coracle.node.internal.work.StateMachineTask;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -13,9 +13,9 @@ import java.util.PriorityQueue;
 public final class ReadsAtIndex {
     private static final int FIRST_SWEEP = 16;
 
-    private final ApplierQueue applier;
-    private final PriorityQueue<Request.ReadAt> waiting =
-            new PriorityQueue<>(Comparator.comparingLong((Request.ReadAt read) -> read.index));
+    private final ApplyTaskQueue applier;
+    private final PriorityQueue<NodeRequest.ReadAt> waiting =
+            new PriorityQueue<>(Comparator.comparingLong((NodeRequest.ReadAt read) -> read.index));
 
     /**
      * The number of waiting reads that triggers the removal of expired ones. Without this cleanup, reads for an index
@@ -23,11 +23,11 @@ public final class ReadsAtIndex {
      */
     private int sweepSize = FIRST_SWEEP;
 
-    public ReadsAtIndex(ApplierQueue applier) {
+    public ReadsAtIndex(ApplyTaskQueue applier) {
         this.applier = applier;
     }
 
-    public void add(Request.ReadAt read) {
+    public void add(NodeRequest.ReadAt read) {
         waiting.add(read);
         if (waiting.size() >= sweepSize) {
             waiting.removeIf(old -> !old.isOpen());
@@ -41,9 +41,9 @@ public final class ReadsAtIndex {
      * runs after that entry is applied.
      */
     public void queueReached() {
-        Request.ReadAt first = waiting.peek();
+        NodeRequest.ReadAt first = waiting.peek();
         while (first != null && first.index <= applier.lastIndex()) {
-            applier.add(new ApplyWork.Reads(List.of(waiting.remove())));
+            applier.add(new StateMachineTask.Reads(List.of(waiting.remove())));
             first = waiting.peek();
         }
     }

@@ -67,7 +67,7 @@ public final class NodeSettings implements Cloneable {
     public long usedLogCacheBytes = 2 << 20;
 
     /** The memory budgets that this node shares with the other nodes of its host, or null if it shares none. */
-    public @Nullable Budgets budgets;
+    public @Nullable SharedMemoryBudgets budgets;
 
     /**
      * The phase of this node's ticks, as a fraction of the tick interval. For example, with a phase of 0.25 and an

@@ -121,7 +121,7 @@ public final class CommitStallDetector {
             // later is still detected.
             waitedTicks = Math.min(waitedTicks, 2 * electionTicks);
         }
-        stuck = waitedTicks > Health.HANG_TIMEOUTS * electionTicks;
+        stuck = waitedTicks > NodeHealthMonitor.HANG_TIMEOUTS * electionTicks;
     }
 
     /** Returns true if commits have stalled, at least one voter is unreachable, and no voter is catching up. */

@@ -169,6 +169,6 @@ public final class PeerMonitor {
     }
 
     private boolean isOverdue(Peer peer) {
-        return peer.awaitedTicks > Health.HANG_TIMEOUTS * electionTicks;
+        return peer.awaitedTicks > NodeHealthMonitor.HANG_TIMEOUTS * electionTicks;
     }
 }

@@ -1,7 +1,7 @@
 package dev.coracle.node.internal.leadership;
 
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.health.Health;
+import dev.coracle.node.internal.health.NodeHealthMonitor;
 import dev.coracle.node.internal.storage.StoredLog;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Message;
@@ -21,10 +21,10 @@ public final class ElectionPolicy {
 
     private final RawNode core;
     private final StoredLog log;
-    private final Health health;
+    private final NodeHealthMonitor health;
     private final long delayTicks;
 
-    public ElectionPolicy(NodeSettings settings, RawNode core, StoredLog log, Health health) {
+    public ElectionPolicy(NodeSettings settings, RawNode core, StoredLog log, NodeHealthMonitor health) {
         this.core = core;
         this.log = log;
         this.health = health;

@@ -2,7 +2,7 @@ package dev.coracle.node.internal.leadership;
 
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
-import dev.coracle.node.internal.health.Health;
+import dev.coracle.node.internal.health.NodeHealthMonitor;
 import dev.coracle.node.internal.read.NoVotePromise;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Message;
@@ -51,7 +51,7 @@ public final class FastFailover {
     private final RawNode core;
     private final NodeState nodeState;
     private final NoVotePromise promise;
-    private final Health health;
+    private final NodeHealthMonitor health;
 
     private State state = State.IDLE;
 
@@ -78,7 +78,7 @@ public final class FastFailover {
     private long roundNanos;
 
     public FastFailover(
-            NodeSettings settings, RawNode core, NodeState nodeState, NoVotePromise promise, Health health) {
+            NodeSettings settings, RawNode core, NodeState nodeState, NoVotePromise promise, NodeHealthMonitor health) {
         this.id = settings.id;
         this.enabled = settings.fastFailover && settings.preVote && settings.checkQuorum;
         this.slotNanos = Math.max(1, settings.tickNanos * settings.electionTicks / SLOTS_PER_ELECTION_TIMEOUT);

@@ -1,13 +1,13 @@
 package dev.coracle.node.internal.leadership;
 
 import dev.coracle.node.Failure;
-import dev.coracle.node.internal.base.Failures;
-import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
-import dev.coracle.node.internal.base.Ticks;
-import dev.coracle.node.internal.request.OpenRequests;
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.base.RaftTickClock;
+import dev.coracle.node.internal.base.RequestFailureFactory;
+import dev.coracle.node.internal.request.InFlightRequestTracker;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * lead. Used only by the node's event loop.
  */
 public final class LeaderHandover {
-    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOGGER = LoggerFactory.getLogger(NodeLogging.NAME);
 
     /**
      * The backoff, in election timeouts, between an unhealthy leader's attempts to transfer leadership after all voters
@@ -47,20 +47,20 @@ public final class LeaderHandover {
     private final long id;
     private final String name;
     private final long pauseTicks;
-    private final Ticks ticks;
+    private final RaftTickClock ticks;
     private final RawNode core;
     private final NodeState nodeState;
     private final OutstandingWrites writes;
-    private final OpenRequests openRequests;
+    private final InFlightRequestTracker openRequests;
 
     /** The request for the leadership transfer in progress, or null. It is cleared when the transfer ends. */
-    private Request.@Nullable Transfer transfer;
+    private NodeRequest.@Nullable Transfer transfer;
 
     /**
      * A step-down request that was carried out but is not yet answered, or null. It is answered once {@link NodeState}
      * shows that this node no longer leads.
      */
-    private Request.@Nullable StepDown stepDown;
+    private NodeRequest.@Nullable StepDown stepDown;
 
     /** Whether this leader has already tried to transfer leadership because its disk hangs. */
     private boolean triedTransfer;
@@ -87,9 +87,9 @@ public final class LeaderHandover {
             NodeSettings settings,
             RawNode core,
             NodeState nodeState,
-            Ticks ticks,
+            RaftTickClock ticks,
             OutstandingWrites writes,
-            OpenRequests openRequests) {
+            InFlightRequestTracker openRequests) {
         this.id = settings.id;
         this.name = settings.logPrefix + "node " + Long.toUnsignedString(id);
         this.pauseTicks = (long) PAUSE_TIMEOUTS * settings.electionTicks;
@@ -101,7 +101,7 @@ public final class LeaderHandover {
     }
 
     /** Starts a requested leadership transfer. The request fails if another transfer is in progress. */
-    public void transfer(Request.Transfer request) {
+    public void transfer(NodeRequest.Transfer request) {
         if (request.target == id) {
             request.done(id);
             openRequests.forget(request);
@@ -110,7 +110,8 @@ public final class LeaderHandover {
         if (transfer != null && transfer.isOpen()) {
             openRequests.fail(
                     request,
-                    Failures.of(Failure.Kind.TRANSFERRING, "leadership is being handed to another node already"));
+                    RequestFailureFactory.of(
+                            Failure.Kind.TRANSFERRING, "leadership is being handed to another node already"));
             return;
         }
         core.transferLeader(request.target);
@@ -120,13 +121,13 @@ public final class LeaderHandover {
 
     /** Answers a pending request to step down or to transfer leadership, once its outcome is known. */
     public void answerFinishedRequests() {
-        Request.StepDown accepted = stepDown;
+        NodeRequest.StepDown accepted = stepDown;
         if (accepted != null && !nodeState.isLeader()) {
             stepDown = null;
             accepted.done(nodeState.term());
             openRequests.forget(accepted);
         }
-        Request.Transfer pending = transfer;
+        NodeRequest.Transfer pending = transfer;
         if (pending == null) {
             return;
         }
@@ -161,7 +162,7 @@ public final class LeaderHandover {
     }
 
     /** Steps down at once if this node leads in the requested term, and fails the request otherwise. */
-    public void stepDown(Request.StepDown request) {
+    public void stepDown(NodeRequest.StepDown request) {
         SoftState soft = core.status().softState();
         if (soft.role() != RoleName.LEADER || core.status().hardState().term() != request.term) {
             openRequests.failNotLeader(request, soft.leader());

@@ -6,10 +6,10 @@ import dev.coracle.node.internal.base.NodeState;
 import dev.coracle.node.internal.leadership.LeaderHandover;
 import dev.coracle.node.internal.propose.BatchingDelay;
 import dev.coracle.node.internal.propose.PendingProposals;
-import dev.coracle.node.internal.propose.Proposer;
+import dev.coracle.node.internal.propose.ProposalAppender;
 import dev.coracle.node.internal.read.LinearizableReads;
-import dev.coracle.node.internal.request.OpenRequests;
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.InFlightRequestTracker;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 
 /**
@@ -20,10 +20,10 @@ final class RequestDispatcher {
     private final long id;
     private final LogStore store;
     private final NodeState nodeState;
-    private final OpenRequests openRequests;
+    private final InFlightRequestTracker openRequests;
     private final OutstandingWrites writes;
     private final PendingProposals proposals;
-    private final Proposer proposer;
+    private final ProposalAppender proposer;
     private final BatchingDelay batchingDelay;
     private final LinearizableReads reads;
     private final LeaderHandover handover;
@@ -32,10 +32,10 @@ final class RequestDispatcher {
             NodeSettings settings,
             LogStore store,
             NodeState nodeState,
-            OpenRequests openRequests,
+            InFlightRequestTracker openRequests,
             OutstandingWrites writes,
             PendingProposals proposals,
-            Proposer proposer,
+            ProposalAppender proposer,
             BatchingDelay batchingDelay,
             LinearizableReads reads,
             LeaderHandover handover) {
@@ -86,15 +86,15 @@ final class RequestDispatcher {
     private int startWaitingForLeader() {
         int count = openRequests.waitingForLeader().size();
         for (int i = 0; i < count; i++) {
-            Request<?> request = openRequests.waitingForLeader().removeFirst();
+            NodeRequest<?> request = openRequests.waitingForLeader().removeFirst();
             if (!request.isOpen()) {
                 continue;
             }
-            if (request instanceof Request.Read read) {
+            if (request instanceof NodeRequest.Read read) {
                 reads.add(read);
             } else if (nodeState.leader() != id) {
                 openRequests.failNotLeader(request, nodeState.leader());
-            } else if (request instanceof Request.Transfer transfer) {
+            } else if (request instanceof NodeRequest.Transfer transfer) {
                 // Propose the waiting commands first, because the Raft core refuses proposals during a leadership
                 // transfer. If they do not all fit into one append message, the rest fail later with a retryable error.
                 proposeWaiting();

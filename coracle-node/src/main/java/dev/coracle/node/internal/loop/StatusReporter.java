@@ -3,11 +3,11 @@ package dev.coracle.node.internal.loop;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.NodeStatus;
 import dev.coracle.node.Vitals;
-import dev.coracle.node.internal.apply.UnappliedAge;
+import dev.coracle.node.internal.apply.ApplyLagTracker;
 import dev.coracle.node.internal.base.NodeState;
-import dev.coracle.node.internal.health.Health;
+import dev.coracle.node.internal.health.NodeHealthMonitor;
+import dev.coracle.node.internal.health.NodeReadinessCheck;
 import dev.coracle.node.internal.health.PeerMonitor;
-import dev.coracle.node.internal.health.Readiness;
 import dev.coracle.node.internal.propose.PendingProposals;
 import dev.coracle.node.internal.request.RequestQueue;
 import dev.coracle.node.internal.snapshot.SnapshotSchedule;
@@ -28,10 +28,10 @@ final class StatusReporter {
     private final OutstandingWrites writes;
     private final PendingProposals proposals;
     private final SnapshotSchedule schedule;
-    private final Health health;
-    private final Readiness readiness;
+    private final NodeHealthMonitor health;
+    private final NodeReadinessCheck readiness;
     private final PeerMonitor peers;
-    private final UnappliedAge unappliedAge = new UnappliedAge();
+    private final ApplyLagTracker unappliedAge = new ApplyLagTracker();
 
     StatusReporter(
             RawNode core,
@@ -42,8 +42,8 @@ final class StatusReporter {
             OutstandingWrites writes,
             PendingProposals proposals,
             SnapshotSchedule schedule,
-            Health health,
-            Readiness readiness,
+            NodeHealthMonitor health,
+            NodeReadinessCheck readiness,
             PeerMonitor peers) {
         this.core = core;
         this.log = log;

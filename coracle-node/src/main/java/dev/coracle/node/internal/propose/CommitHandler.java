@@ -2,17 +2,17 @@ package dev.coracle.node.internal.propose;
 
 import dev.coracle.node.Failure;
 import dev.coracle.node.StorageObserver;
-import dev.coracle.node.internal.apply.ApplierQueue;
-import dev.coracle.node.internal.base.Failures;
-import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.apply.ApplyTaskQueue;
+import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
+import dev.coracle.node.internal.base.RequestFailureFactory;
 import dev.coracle.node.internal.read.LeaderLease;
-import dev.coracle.node.internal.request.OpenRequests;
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.InFlightRequestTracker;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.snapshot.SnapshotSchedule;
-import dev.coracle.node.internal.storage.CommittedEntries;
-import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.node.internal.storage.CommittedEntryQueue;
+import dev.coracle.node.internal.work.StateMachineTask;
 import dev.coracle.raft.ConfChangeCodec;
 import dev.coracle.raft.ConfChangeV2;
 import dev.coracle.raft.ConfState;
@@ -33,16 +33,16 @@ import org.slf4j.LoggerFactory;
  * queues the entries for the state machine. Used only by the node's event loop.
  */
 public final class CommitHandler {
-    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOGGER = LoggerFactory.getLogger(NodeLogging.NAME);
 
     private final long id;
     private final StorageObserver observer;
     private final RawNode core;
     private final ConfChangeCodec codec;
     private final NodeState nodeState;
-    private final CommittedEntries committed;
-    private final ApplierQueue applier;
-    private final OpenRequests openRequests;
+    private final CommittedEntryQueue committed;
+    private final ApplyTaskQueue applier;
+    private final InFlightRequestTracker openRequests;
     private final PendingProposals proposals;
     private final BatchingDelay batchingDelay;
     private final LeaderLease lease;
@@ -53,9 +53,9 @@ public final class CommitHandler {
             RawNode core,
             ConfChangeCodec codec,
             NodeState nodeState,
-            CommittedEntries committed,
-            ApplierQueue applier,
-            OpenRequests openRequests,
+            CommittedEntryQueue committed,
+            ApplyTaskQueue applier,
+            InFlightRequestTracker openRequests,
             PendingProposals proposals,
             BatchingDelay batchingDelay,
             LeaderLease lease,
@@ -113,14 +113,14 @@ public final class CommitHandler {
     private void queueCommitted(Message.StorageApply apply, long nowNanos) {
         List<Entry> entries = apply.entries();
         int answered = 0;
-        Request.@Nullable Replicated<?> @Nullable [] waitingFor = null;
-        Request.@Nullable Replicated<?> oldest = null;
-        List<ApplyWork.Change> changes = List.of();
+        NodeRequest.@Nullable Replicated<?> @Nullable [] waitingFor = null;
+        NodeRequest.@Nullable Replicated<?> oldest = null;
+        List<StateMachineTask.Change> changes = List.of();
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
             applier.advanceTo(entry.index());
             schedule.count(entry.encodedSize());
-            Request.Replicated<?> request = proposals.take(entry.term(), entry.index());
+            NodeRequest.Replicated<?> request = proposals.take(entry.term(), entry.index());
             oldest = oldest == null ? request : oldest;
             if (entry.type() != EntryType.NORMAL) {
                 if (changes.isEmpty()) {
@@ -130,7 +130,7 @@ public final class CommitHandler {
             }
             if (request != null && request.isOpen()) {
                 if (waitingFor == null) {
-                    waitingFor = new Request.Replicated<?>[entries.size()];
+                    waitingFor = new NodeRequest.Replicated<?>[entries.size()];
                 }
                 waitingFor[i] = request;
                 answered++;
@@ -140,7 +140,7 @@ public final class CommitHandler {
             observer.onCommitted(nowNanos - oldest.arrivedNanos());
             batchingDelay.answered(answered, nowNanos);
         }
-        applier.add(new ApplyWork.Entries(apply, waitingFor, changes));
+        applier.add(new StateMachineTask.Entries(apply, waitingFor, changes));
     }
 
     /**
@@ -151,24 +151,24 @@ public final class CommitHandler {
      * older changes from the log. So it may refuse an old change that the other nodes accepted. It still ends up with
      * the same configuration, because a member's role depends only on the last change that names the member.
      */
-    private ApplyWork.Change applyConfigurationChange(Entry entry, Request.@Nullable Replicated<?> request) {
+    private StateMachineTask.Change applyConfigurationChange(Entry entry, NodeRequest.@Nullable Replicated<?> request) {
         String reason;
         try {
             ConfChangeV2 change = codec.decode(entry);
             ConfState configuration = core.applyConfChange(change);
             nodeState.setConfiguration(configuration);
             lease.suspend();
-            if (request instanceof Request.Configuration waitingRequest) {
+            if (request instanceof NodeRequest.Configuration waitingRequest) {
                 waitingRequest.setResult(configuration);
             }
-            return new ApplyWork.Change(change, configuration);
+            return new StateMachineTask.Change(change, configuration);
         } catch (ConfChangeCodec.MalformedException | InvalidConfChangeException e) {
             reason = String.valueOf(e.getMessage());
         }
         LOGGER.warn("node {} refuses the configuration change at {}: {}", id, entry.index(), reason);
         if (request != null) {
-            openRequests.fail(request, Failures.of(Failure.Kind.REFUSED_CONFIG, reason));
+            openRequests.fail(request, RequestFailureFactory.of(Failure.Kind.REFUSED_CONFIG, reason));
         }
-        return new ApplyWork.Change(null, ConfState.EMPTY);
+        return new StateMachineTask.Change(null, ConfState.EMPTY);
     }
 }

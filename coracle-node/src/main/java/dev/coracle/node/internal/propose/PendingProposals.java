@@ -1,6 +1,6 @@
 package dev.coracle.node.internal.propose;
 
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.raft.Check;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,28 +18,28 @@ public final class PendingProposals {
     /**
      * The pending requests in ascending order of log index, except those whose index was reused for a newer proposal.
      */
-    private final ArrayDeque<Request.Replicated<?>> current = new ArrayDeque<>();
+    private final ArrayDeque<NodeRequest.Replicated<?>> current = new ArrayDeque<>();
 
     /**
      * Requests from an earlier term whose indexes this node has reused for newer proposals. Another node may still hold
      * their entries and become leader, so they cannot be failed until an entry is committed at their index.
      */
-    private final List<Request.Replicated<?>> overtaken = new ArrayList<>();
+    private final List<NodeRequest.Replicated<?>> overtaken = new ArrayList<>();
 
-    private final Consumer<Request.Replicated<?>> lost;
+    private final Consumer<NodeRequest.Replicated<?>> lost;
 
     /**
      * Creates an empty tracker.
      *
      * @param lost called for each request at whose index a different entry was committed
      */
-    public PendingProposals(Consumer<Request.Replicated<?>> lost) {
+    public PendingProposals(Consumer<NodeRequest.Replicated<?>> lost) {
         this.lost = lost;
     }
 
     /** Adds a request that has been given a term and an index in the log. */
-    public void add(Request.Replicated<?> request) {
-        Request.Replicated<?> last = current.peekLast();
+    public void add(NodeRequest.Replicated<?> request) {
+        NodeRequest.Replicated<?> last = current.peekLast();
         while (last != null && last.index() >= request.index()) {
             overtaken.add(current.removeLast());
             last = current.peekLast();
@@ -51,17 +51,17 @@ public final class PendingProposals {
      * Removes and returns the request that proposed the committed entry with this term and index, or null if there is
      * none. Other requests at that index are reported as lost.
      */
-    public Request.@Nullable Replicated<?> take(long term, long index) {
-        Request.Replicated<?> found = null;
-        Request.Replicated<?> first = current.peekFirst();
+    public NodeRequest.@Nullable Replicated<?> take(long term, long index) {
+        NodeRequest.Replicated<?> found = null;
+        NodeRequest.Replicated<?> first = current.peekFirst();
         if (first != null && first.index() <= index) {
             Check.that(first.index() == index, "index %d is applied, %d was not", index, first.index());
             current.removeFirst();
             found = matches(first, term) ? first : null;
         }
         if (!overtaken.isEmpty()) {
-            for (Iterator<Request.Replicated<?>> i = overtaken.iterator(); i.hasNext(); ) {
-                Request.Replicated<?> request = i.next();
+            for (Iterator<NodeRequest.Replicated<?>> i = overtaken.iterator(); i.hasNext(); ) {
+                NodeRequest.Replicated<?> request = i.next();
                 if (request.index() <= index) {
                     i.remove();
                     found = matches(request, term) ? request : found;
@@ -75,14 +75,14 @@ public final class PendingProposals {
      * Removes the pending requests up to {@code index}, and passes each to {@code skipped}. Called when a snapshot from
      * the leader has replaced their log entries.
      */
-    void skipTo(long index, Consumer<Request.Replicated<?>> skipped) {
-        Request.Replicated<?> first = current.peekFirst();
+    void skipTo(long index, Consumer<NodeRequest.Replicated<?>> skipped) {
+        NodeRequest.Replicated<?> first = current.peekFirst();
         while (first != null && first.index() <= index) {
             skipped.accept(current.removeFirst());
             first = current.peekFirst();
         }
-        for (Iterator<Request.Replicated<?>> i = overtaken.iterator(); i.hasNext(); ) {
-            Request.Replicated<?> request = i.next();
+        for (Iterator<NodeRequest.Replicated<?>> i = overtaken.iterator(); i.hasNext(); ) {
+            NodeRequest.Replicated<?> request = i.next();
             if (request.index() <= index) {
                 i.remove();
                 skipped.accept(request);
@@ -101,7 +101,7 @@ public final class PendingProposals {
         }
     }
 
-    private boolean matches(Request.Replicated<?> request, long term) {
+    private boolean matches(NodeRequest.Replicated<?> request, long term) {
         if (request.term() == term) {
             return true;
         }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * has responded.
  *
  * <p>With fast failover, a leader maintains a lease only while lease reads keep arriving. At other times it adds a
- * {@link LeaseWaiver} to its heartbeats, which allows followers to vote early.
+ * {@link LeaderLeaseOptOutFlag} to its heartbeats, which allows followers to vote early.
  */
 public final class LeaderLease {
     private final @Nullable Clock clock;

@@ -1,11 +1,11 @@
 package dev.coracle.node.internal.read;
 
-import dev.coracle.node.internal.apply.ApplierQueue;
+import dev.coracle.node.internal.apply.ApplyTaskQueue;
 import dev.coracle.node.internal.base.NodeSettings;
 import dev.coracle.node.internal.base.NodeState;
-import dev.coracle.node.internal.base.Ticks;
-import dev.coracle.node.internal.request.Request;
-import dev.coracle.node.internal.work.ApplyWork;
+import dev.coracle.node.internal.base.RaftTickClock;
+import dev.coracle.node.internal.request.NodeRequest;
+import dev.coracle.node.internal.work.StateMachineTask;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RandomSource;
 import dev.coracle.raft.RawNode;
@@ -24,17 +24,17 @@ public final class LinearizableReads {
     private final long id;
     private final RawNode core;
     private final NodeState nodeState;
-    private final Ticks ticks;
+    private final RaftTickClock ticks;
     private final LeaderLease lease;
-    private final ApplierQueue applier;
+    private final ApplyTaskQueue applier;
 
     /**
      * The reads collected in this iteration of the event loop, which will share one ReadIndex request. Reads that may
      * be served from the leader's lease are collected in {@code turnLeaseReads} instead.
      */
-    private List<Request.Read> turnReads = new ArrayList<>();
+    private List<NodeRequest.Read> turnReads = new ArrayList<>();
 
-    private List<Request.Read> turnLeaseReads = new ArrayList<>();
+    private List<NodeRequest.Read> turnLeaseReads = new ArrayList<>();
 
     /** The reads that wait for the answer to a ReadIndex request. */
     private final PendingReads pending;
@@ -42,15 +42,15 @@ public final class LinearizableReads {
     /** The reads whose read index is known, but whose entry at that index is not yet queued for the state machine. */
     private final List<ConfirmedReads> confirmedReads = new ArrayList<>();
 
-    private record ConfirmedReads(long index, List<Request.Read> reads) {}
+    private record ConfirmedReads(long index, List<NodeRequest.Read> reads) {}
 
     public LinearizableReads(
             NodeSettings settings,
             RawNode core,
             NodeState nodeState,
-            Ticks ticks,
+            RaftTickClock ticks,
             LeaderLease lease,
-            ApplierQueue applier,
+            ApplyTaskQueue applier,
             RandomSource random) {
         this.settings = settings;
         this.id = settings.id;
@@ -63,7 +63,7 @@ public final class LinearizableReads {
     }
 
     /** Collects a read, which the next call of {@link #requestIndexes} starts. */
-    public void add(Request.Read read) {
+    public void add(NodeRequest.Read read) {
         (read.leased && lease.isEnabled() ? turnLeaseReads : turnReads).add(read);
     }
 
@@ -85,7 +85,7 @@ public final class LinearizableReads {
      */
     public void retryUnanswered() {
         if (nodeState.knowsLeader() && pending.hasRequestAsOldAs(ticks.now() - settings.electionTicks)) {
-            List<Request.Read> open = pending.takeAll();
+            List<NodeRequest.Read> open = pending.takeAll();
             if (!open.isEmpty()) {
                 ask(open);
             }
@@ -96,15 +96,15 @@ public final class LinearizableReads {
      * Schedules the unanswered ReadIndex requests to be sent again, because the previous leader will not answer them.
      */
     public void leaderChanged() {
-        List<Request.Read> unanswered = pending.takeAll();
+        List<NodeRequest.Read> unanswered = pending.takeAll();
         turnReads.addAll(unanswered);
     }
 
-    private void ask(List<Request.Read> asking) {
+    private void ask(List<NodeRequest.Read> asking) {
         ask(asking, false);
     }
 
-    private void ask(List<Request.Read> asking, boolean leased) {
+    private void ask(List<NodeRequest.Read> asking, boolean leased) {
         // Read the clock before the ReadIndex request sends its heartbeats. The leader's lease is measured from this
         // time, so reading the clock later would make the lease last too long.
         long nowNanos = lease.now();
@@ -116,7 +116,7 @@ public final class LinearizableReads {
      * Serves reads from the leader's lease if possible. If this node is a follower, it asks the leader, which may
      * answer from its lease.
      */
-    private void readFromLease(List<Request.Read> asking) {
+    private void readFromLease(List<NodeRequest.Read> asking) {
         if (nodeState.leader() != id) {
             ask(asking, true);
             return;
@@ -199,7 +199,7 @@ public final class LinearizableReads {
      * pile up while the state machine hangs.
      */
     public void dropEnded() {
-        confirmedReads.removeIf(confirmed -> confirmed.reads().stream().noneMatch(Request::isOpen));
+        confirmedReads.removeIf(confirmed -> confirmed.reads().stream().noneMatch(NodeRequest::isOpen));
     }
 
     /**
@@ -210,7 +210,7 @@ public final class LinearizableReads {
         confirmedReads.removeIf(confirmed -> {
             boolean reached = confirmed.index() <= applier.lastIndex();
             if (reached) {
-                applier.add(new ApplyWork.Reads(confirmed.reads()));
+                applier.add(new StateMachineTask.Reads(confirmed.reads()));
             }
             return reached;
         });

@@ -1,7 +1,7 @@
 package dev.coracle.node.internal.read;
 
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.base.Ticks;
+import dev.coracle.node.internal.base.RaftTickClock;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
@@ -14,7 +14,7 @@ import dev.coracle.raft.RawNode;
 public final class NoVotePromise {
     private final RawNode core;
     private final LeaderLease lease;
-    private final Ticks ticks;
+    private final RaftTickClock ticks;
     private final int electionTicks;
 
     /**
@@ -25,13 +25,13 @@ public final class NoVotePromise {
 
     /**
      * The last tick at which this node received a heartbeat that the leader may have used for a read lease, that is,
-     * one without a {@link LeaseWaiver}. A restart counts as such a heartbeat, because one may have arrived just before
+     * one without a {@link LeaderLeaseOptOutFlag}. A restart counts as such a heartbeat, because one may have arrived just before
      * the node went down.
      */
     private long leasedAtTick;
 
     /**
-     * The last term in which a heartbeat carried a {@code LeaseWaiver}. With a waiver, the leader declares that it will
+     * The last term in which a heartbeat carried a {@code LeaderLeaseOptOutFlag}. With a waiver, the leader declares that it will
      * not use this node's reply to extend a read lease.
      */
     private long waivedTerm;
@@ -42,7 +42,7 @@ public final class NoVotePromise {
      * @param isNew whether the node's log has no hard state yet. Such a node may vote immediately, because it has never
      *     helped a leader extend a lease; see {@link #withoutLeaseConfirmation}
      */
-    public NoVotePromise(NodeSettings settings, RawNode core, LeaderLease lease, Ticks ticks, boolean isNew) {
+    public NoVotePromise(NodeSettings settings, RawNode core, LeaderLease lease, RaftTickClock ticks, boolean isNew) {
         this.core = core;
         this.lease = lease;
         this.ticks = ticks;
@@ -67,7 +67,7 @@ public final class NoVotePromise {
             promisedAtTick = ticks.now();
         }
         if (renews && message instanceof Message.Heartbeat heartbeat) {
-            if (LeaseWaiver.isIn(heartbeat.context())) {
+            if (LeaderLeaseOptOutFlag.isIn(heartbeat.context())) {
                 waivedTerm = heartbeat.term();
             } else {
                 leasedAtTick = promisedAtTick;
@@ -81,7 +81,7 @@ public final class NoVotePromise {
      * Two conditions must both hold:
      *
      * <ul>
-     *   <li>A heartbeat of the current term carried a {@link LeaseWaiver}, by which the leader gives up its lease.
+     *   <li>A heartbeat of the current term carried a {@link LeaderLeaseOptOutFlag}, by which the leader gives up its lease.
      *   <li>No heartbeat without a waiver has arrived for one election timeout.
      * </ul>
      */

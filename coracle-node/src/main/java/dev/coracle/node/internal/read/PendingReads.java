@@ -1,6 +1,6 @@
 package dev.coracle.node.internal.read;
 
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.raft.Bytes;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RandomSource;
@@ -30,7 +30,7 @@ final class PendingReads {
      * @param leaderTerm the term for which the response may start or renew this node's leader lease. It is 0 if the
      *     response must not do so, for example because this node was not the leader
      */
-    record Batch(Bytes context, long askedTick, long askedNanos, long leaderTerm, List<Request.Read> reads) {}
+    record Batch(Bytes context, long askedTick, long askedNanos, long leaderTerm, List<NodeRequest.Read> reads) {}
 
     /**
      * A random id that is chosen at each start of the node and sent with each ReadIndex request. It lets the node
@@ -50,7 +50,7 @@ final class PendingReads {
      *
      * @param leased whether the leader may answer from its lease
      */
-    Bytes ask(List<Request.Read> reads, long tick, long nowNanos, long leaderTerm, boolean leased) {
+    Bytes ask(List<NodeRequest.Read> reads, long tick, long nowNanos, long leaderTerm, boolean leased) {
         lastRequestNumber++;
         ByteBuffer buffer = ByteBuffer.allocate(leased ? CONTEXT_BYTES + 1 : CONTEXT_BYTES);
         Bytes context =
@@ -101,10 +101,10 @@ final class PendingReads {
     }
 
     /** Drops all pending ReadIndex requests, and returns their unexpired reads for a retry. */
-    List<Request.Read> takeAll() {
-        List<Request.Read> open = new ArrayList<>();
+    List<NodeRequest.Read> takeAll() {
+        List<NodeRequest.Read> open = new ArrayList<>();
         for (Batch batch : asked) {
-            for (Request.Read read : batch.reads()) {
+            for (NodeRequest.Read read : batch.reads()) {
                 if (read.isOpen()) {
                     open.add(read);
                 }

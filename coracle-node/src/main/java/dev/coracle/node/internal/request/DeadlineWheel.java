@@ -34,7 +34,7 @@ final class DeadlineWheel {
     }
 
     /** Adds a request, which must not be in the wheel already. */
-    void add(Request<?> request) {
+    void add(NodeRequest<?> request) {
         if (buckets.length == 0) {
             buckets = new Anchor[BUCKETS];
         }
@@ -44,7 +44,7 @@ final class DeadlineWheel {
             anchor = new Anchor();
             buckets[bucket] = anchor;
         }
-        Request<?> last = anchor.previous;
+        NodeRequest<?> last = anchor.previous;
         request.previous = last;
         request.next = anchor;
         if (last != null) {
@@ -57,9 +57,9 @@ final class DeadlineWheel {
     }
 
     /** Removes a request, and returns whether it was in the wheel. */
-    boolean remove(Request<?> request) {
-        Request<?> before = request.previous;
-        Request<?> after = request.next;
+    boolean remove(NodeRequest<?> request) {
+        NodeRequest<?> before = request.previous;
+        NodeRequest<?> after = request.next;
         if (before == null || after == null) {
             return false;
         }
@@ -72,7 +72,7 @@ final class DeadlineWheel {
     }
 
     /** Passes each request whose deadline has passed to the consumer, which must remove the request from the wheel. */
-    void expire(long nowNanos, Consumer<Request<?>> expired) {
+    void expire(long nowNanos, Consumer<NodeRequest<?>> expired) {
         long slice = Math.floorDiv(nowNanos, sliceNanos);
         if (!started) {
             started = true;
@@ -111,22 +111,22 @@ final class DeadlineWheel {
         return maxNanos;
     }
 
-    private @Nullable Request<?> first(int bucket) {
+    private @Nullable NodeRequest<?> first(int bucket) {
         Anchor anchor = buckets.length == 0 ? null : buckets[bucket];
         return anchor == null || anchor.next instanceof Anchor ? null : anchor.next;
     }
 
     /** Passes every request to the consumer, which may remove the request from the wheel. */
-    void forEach(Consumer<Request<?>> consumer) {
+    void forEach(Consumer<NodeRequest<?>> consumer) {
         for (int i = 0; i < BUCKETS; i++) {
             visit(i, 0, true, consumer);
         }
     }
 
-    private void visit(int bucket, long nowNanos, boolean all, Consumer<Request<?>> consumer) {
-        @Nullable Request<?> request = first(bucket);
+    private void visit(int bucket, long nowNanos, boolean all, Consumer<NodeRequest<?>> consumer) {
+        @Nullable NodeRequest<?> request = first(bucket);
         while (request != null && !(request instanceof Anchor)) {
-            Request<?> following = request.next;
+            NodeRequest<?> following = request.next;
             if (all || request.deadlineNanos - nowNanos <= 0) {
                 consumer.accept(request);
             }
@@ -139,7 +139,7 @@ final class DeadlineWheel {
     }
 
     /** The sentinel node at which a bucket's circular list starts and ends. */
-    private static final class Anchor extends Request<Boolean> {
+    private static final class Anchor extends NodeRequest<Boolean> {
         Anchor() {
             super(0, 0, new Reply<>() {
                 @Override

@@ -1,9 +1,9 @@
 package dev.coracle.node.internal.request;
 
 import dev.coracle.node.Failure;
-import dev.coracle.node.internal.base.Failures;
-import dev.coracle.node.internal.base.Lifecycle;
-import dev.coracle.node.internal.base.Queues;
+import dev.coracle.node.internal.base.NodeLifecycle;
+import dev.coracle.node.internal.base.RequestFailureFactory;
+import dev.coracle.node.internal.base.SingleConsumerQueues;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,15 +14,15 @@ import org.jspecify.annotations.Nullable;
  * size of all requests that have not ended.
  */
 public final class RequestQueue {
-    private final Queue<Request<?>> queue;
+    private final Queue<NodeRequest<?>> queue;
     private final int capacity;
     private final ByteBudget.Share share;
     private final AtomicLong openBytes = new AtomicLong();
     private final long maxOpenBytes;
-    private final Lifecycle lifecycle;
+    private final NodeLifecycle lifecycle;
 
-    public RequestQueue(int capacity, long maxOpenBytes, ByteBudget.Share share, Lifecycle lifecycle) {
-        this.queue = Queues.bounded(capacity);
+    public RequestQueue(int capacity, long maxOpenBytes, ByteBudget.Share share, NodeLifecycle lifecycle) {
+        this.queue = SingleConsumerQueues.bounded(capacity);
         this.capacity = Integer.highestOneBit(2 * capacity - 1);
         this.share = share;
         this.maxOpenBytes = maxOpenBytes;
@@ -32,7 +32,7 @@ public final class RequestQueue {
     /**
      * Queues a request, or fails it at once if a limit is reached or the node has stopped. Any thread may call this.
      */
-    public void submit(Request<?> request) {
+    public void submit(NodeRequest<?> request) {
         if (lifecycle.hasStopped()) {
             request.fail(lifecycle.stoppedFailure());
             return;
@@ -40,7 +40,7 @@ public final class RequestQueue {
         long open = openBytes.addAndGet(request.sizeBytes);
         if (open > maxOpenBytes || !share.tryTake(request.sizeBytes)) {
             openBytes.addAndGet(-request.sizeBytes);
-            request.fail(Failures.of(
+            request.fail(RequestFailureFactory.of(
                     Failure.Kind.OVERLOADED,
                     "requests of " + (open - request.sizeBytes) + " bytes are open, "
                             + Math.min(maxOpenBytes, share.limit()) + " are allowed"));
@@ -57,7 +57,8 @@ public final class RequestQueue {
             }
         }
         if (!queued) {
-            request.fail(Failures.of(Failure.Kind.OVERLOADED, "the queue of " + capacity + " requests is full"));
+            request.fail(RequestFailureFactory.of(
+                    Failure.Kind.OVERLOADED, "the queue of " + capacity + " requests is full"));
             return;
         }
         // If the node stopped while this request was being queued, the event loop may never see the request, so fail it
@@ -65,8 +66,8 @@ public final class RequestQueue {
         // queue just before it stopped.
         if (lifecycle.hasStopped()) {
             request.fail(
-                    request instanceof Request.Replicated<?>
-                            ? Failures.of(
+                    request instanceof NodeRequest.Replicated<?>
+                            ? RequestFailureFactory.of(
                                     Failure.Kind.UNKNOWN,
                                     lifecycle.stoppedFailure().text() + "; the entry may be in its log")
                             : lifecycle.stoppedFailure());
@@ -78,7 +79,7 @@ public final class RequestQueue {
      * its size to {@link #release}.
      */
     @Nullable
-    public Request<?> poll() {
+    public NodeRequest<?> poll() {
         return queue.poll();
     }
 

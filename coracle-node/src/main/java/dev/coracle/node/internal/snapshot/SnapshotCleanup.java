@@ -3,9 +3,9 @@ package dev.coracle.node.internal.snapshot;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.message.Inbox;
+import dev.coracle.node.internal.message.IncomingMessageQueue;
 import dev.coracle.node.internal.storage.StoredLog;
-import dev.coracle.node.internal.work.SnapshotWork;
+import dev.coracle.node.internal.work.SnapshotWriterTask;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.Message;
 import java.util.Comparator;
@@ -90,9 +90,9 @@ public final class SnapshotCleanup {
      * Returns the next received {@code InstallSnapshot} message. Returns null if there is none, or if its snapshot is
      * not yet known to be stored.
      */
-    public Message.@Nullable InstallSnapshot nextMessage(Inbox inbox) {
+    public Message.@Nullable InstallSnapshot nextMessage(IncomingMessageQueue inbox) {
         while (waiting == null) {
-            Inbox.ReceivedSnapshot received = inbox.pollSnapshot();
+            IncomingMessageQueue.ReceivedSnapshot received = inbox.pollSnapshot();
             if (received == null) {
                 return null;
             }
@@ -144,7 +144,7 @@ public final class SnapshotCleanup {
      * Starts a cleanup, and returns a task that says which snapshots to delete. If a snapshot's metadata is about to be
      * written to the log, call {@link #onRecorded} first. Otherwise the cleanup may delete that snapshot as unused.
      */
-    SnapshotWork.Clean begin() {
+    SnapshotWriterTask.Clean begin() {
         EntryId wanted = waiting == null ? null : idOf(waiting);
         List<EntryId> unrecorded = stored.stream()
                 .filter(id -> !recorded.contains(id) && !id.equals(wanted))
@@ -156,7 +156,7 @@ public final class SnapshotCleanup {
                 old.pollFirst();
             }
         }
-        SnapshotWork.Clean work = new SnapshotWork.Clean(unrecorded, purgeUpTo, wanted);
+        SnapshotWriterTask.Clean work = new SnapshotWriterTask.Clean(unrecorded, purgeUpTo, wanted);
         stored.clear();
         purgeUpTo = null;
         presence = wanted == null ? Presence.CERTAIN : Presence.BEING_CHECKED;
@@ -169,7 +169,7 @@ public final class SnapshotCleanup {
      * that its snapshot is still stored. If the snapshot is gone, the message is dropped, and the leader sends the
      * snapshot again.
      */
-    void finish(SnapshotWork.Cleaned result) {
+    void finish(SnapshotWriterTask.Cleaned result) {
         underWay = false;
         if (presence == Presence.BEING_CHECKED) {
             presence = Presence.CERTAIN;

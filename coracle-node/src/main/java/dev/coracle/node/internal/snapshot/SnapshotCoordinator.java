@@ -4,19 +4,19 @@ import dev.coracle.node.Failure;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StateMachine;
-import dev.coracle.node.internal.apply.ApplierQueue;
-import dev.coracle.node.internal.base.Failures;
+import dev.coracle.node.internal.apply.ApplyTaskQueue;
 import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.base.RequestFailureFactory;
 import dev.coracle.node.internal.health.CommitStallDetector;
-import dev.coracle.node.internal.health.Health;
-import dev.coracle.node.internal.request.OpenRequests;
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.health.NodeHealthMonitor;
+import dev.coracle.node.internal.request.InFlightRequestTracker;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.storage.OutstandingWrites;
 import dev.coracle.node.internal.storage.StoredLog;
-import dev.coracle.node.internal.work.ApplyWork;
-import dev.coracle.node.internal.work.Channels;
-import dev.coracle.node.internal.work.PinnedState;
-import dev.coracle.node.internal.work.SnapshotWork;
+import dev.coracle.node.internal.work.CapturedSnapshotState;
+import dev.coracle.node.internal.work.SnapshotWriterTask;
+import dev.coracle.node.internal.work.StateMachineTask;
+import dev.coracle.node.internal.work.WorkerQueues;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.RawNode;
@@ -35,15 +35,15 @@ public final class SnapshotCoordinator {
     private final LogStore store;
     private final SnapshotStore snapshotStore;
     private final StateMachine stateMachine;
-    private final Channels channels;
+    private final WorkerQueues channels;
     private final OutstandingWrites writes;
-    private final ApplierQueue applier;
-    private final OpenRequests openRequests;
-    private final Health health;
+    private final ApplyTaskQueue applier;
+    private final InFlightRequestTracker openRequests;
+    private final NodeHealthMonitor health;
     private final CommitStallDetector commitStalls;
     private final SnapshotSchedule schedule;
     private final SnapshotCleanup cleanup;
-    private final Compaction compaction;
+    private final LogCompactor compaction;
 
     /** The number of tasks submitted to the snapshot writer whose results have not been collected. */
     private int outstanding;
@@ -55,15 +55,15 @@ public final class SnapshotCoordinator {
             LogStore store,
             SnapshotStore snapshotStore,
             StateMachine stateMachine,
-            Channels channels,
+            WorkerQueues channels,
             OutstandingWrites writes,
-            ApplierQueue applier,
-            OpenRequests openRequests,
-            Health health,
+            ApplyTaskQueue applier,
+            InFlightRequestTracker openRequests,
+            NodeHealthMonitor health,
             CommitStallDetector commitStalls,
             SnapshotSchedule schedule,
             SnapshotCleanup cleanup,
-            Compaction compaction) {
+            LogCompactor compaction) {
         this.group = settings.group;
         this.core = core;
         this.log = log;
@@ -88,26 +88,26 @@ public final class SnapshotCoordinator {
         if (outstanding == 0 || !writes.hasRoom()) {
             return 0;
         }
-        SnapshotWork.Result result = channels.snapshotResults().poll();
+        SnapshotWriterTask.Result result = channels.snapshotResults().poll();
         outstanding -= result == null ? 0 : 1;
-        if (result instanceof SnapshotWork.Outcome outcome) {
+        if (result instanceof SnapshotWriterTask.Outcome outcome) {
             onSnapshotOutcome(outcome);
-        } else if (result instanceof SnapshotWork.Cleaned cleaned) {
+        } else if (result instanceof SnapshotWriterTask.Cleaned cleaned) {
             cleanup.finish(cleaned);
         }
         return result == null ? 0 : 1;
     }
 
-    private void onSnapshotOutcome(SnapshotWork.Outcome result) {
+    private void onSnapshotOutcome(SnapshotWriterTask.Outcome result) {
         SnapshotMetadata snapshot = result.snapshot();
         if (snapshot.index() < schedule.newest().index()) {
             // This result is out of date, because the leader has sent a newer snapshot in the meantime. Snapshot
             // requests keep waiting until the leader's snapshot is recorded in the log.
             schedule.cancel();
             cleanup.onStored(snapshot.id());
-        } else if (result instanceof SnapshotWork.Written written) {
+        } else if (result instanceof SnapshotWriterTask.Written written) {
             onSnapshotWritten(written);
-        } else if (result instanceof SnapshotWork.Verified verified && verified.readable()) {
+        } else if (result instanceof SnapshotWriterTask.Verified verified && verified.readable()) {
             endSnapshot(null, snapshot);
         } else {
             schedule.verificationFailed();
@@ -117,7 +117,7 @@ public final class SnapshotCoordinator {
         }
     }
 
-    private void onSnapshotWritten(SnapshotWork.Written written) {
+    private void onSnapshotWritten(SnapshotWriterTask.Written written) {
         SnapshotMetadata snapshot = written.snapshot();
         if (written.failure() != null) {
             endSnapshot("it could not be written: " + written.failure(), snapshot);
@@ -145,12 +145,12 @@ public final class SnapshotCoordinator {
     }
 
     /** Passes a captured, unchanging view of the state machine to the worker that writes it as a snapshot. */
-    public void onPinned(ApplyWork.Pin pin) {
-        PinnedState pinned = pin.pinned;
+    public void onPinned(StateMachineTask.Pin pin) {
+        CapturedSnapshotState pinned = pin.pinned;
         if (pinned == null) {
             throw Check.fail("the applier pinned nothing");
         }
-        handToSnapshotWriter(new SnapshotWork.Write(pinned));
+        handToSnapshotWriter(new SnapshotWriterTask.Write(pinned));
     }
 
     /** Called when the Raft core has accepted a leader's snapshot, whose metadata is about to be written to the log. */
@@ -224,13 +224,13 @@ public final class SnapshotCoordinator {
         if (due && (index > newest.index() || schedule.isObsolete())) {
             if (stateMachine.reserveSnapshot()) {
                 schedule.begin();
-                applier.add(new ApplyWork.Pin());
+                applier.add(new StateMachineTask.Pin());
             }
         } else if (newest.index() > 0 && (requested || schedule.isVerificationDue(nowNanos))) {
             schedule.beginVerification();
             String fault = health.snapshotFault();
             if (fault == null) {
-                handToSnapshotWriter(new SnapshotWork.Verify(newest));
+                handToSnapshotWriter(new SnapshotWriterTask.Verify(newest));
             } else {
                 // A fault of the state machine prevents sending any snapshot. Skip the check of the newest snapshot,
                 // and fail the waiting snapshot requests.
@@ -242,17 +242,17 @@ public final class SnapshotCoordinator {
     }
 
     private void endSnapshot(@Nullable String failure, SnapshotMetadata snapshot) {
-        for (Request.TakeSnapshot request : schedule.finish(snapshot.index())) {
+        for (NodeRequest.TakeSnapshot request : schedule.finish(snapshot.index())) {
             if (failure == null) {
                 request.done(snapshot);
             } else {
-                request.fail(Failures.of(Failure.Kind.SNAPSHOT_FAILED, failure));
+                request.fail(RequestFailureFactory.of(Failure.Kind.SNAPSHOT_FAILED, failure));
             }
             openRequests.forget(request);
         }
     }
 
-    private void handToSnapshotWriter(SnapshotWork work) {
+    private void handToSnapshotWriter(SnapshotWriterTask work) {
         Check.that(channels.snapshotWork().offer(work), "the snapshot writer's queue is full");
         outstanding++;
         channels.wakeSnapshotWriter().run();

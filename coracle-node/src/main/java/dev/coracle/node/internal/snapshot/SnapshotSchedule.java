@@ -1,7 +1,7 @@
 package dev.coracle.node.internal.snapshot;
 
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.request.Request;
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.raft.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class SnapshotSchedule {
     private final long entriesAfterPause;
 
     private final long everyBytes;
-    private final LogAllowance allowance;
+    private final LogSizeLimits allowance;
     private final long everyNanos;
     private final int growthPercent;
     private final boolean checkpoints;
@@ -58,7 +58,7 @@ public final class SnapshotSchedule {
      * The waiting snapshot requests, sorted by {@code minIndex}, the log index that a request's snapshot must cover.
      * Invariant: a request succeeds only with a durable snapshot that covers that index.
      */
-    private final List<Request.TakeSnapshot> waiting = new ArrayList<>();
+    private final List<NodeRequest.TakeSnapshot> waiting = new ArrayList<>();
 
     private boolean underWay;
     private boolean demanded;
@@ -99,7 +99,7 @@ public final class SnapshotSchedule {
 
     private long verifyAtNanos;
 
-    public SnapshotSchedule(NodeSettings settings, LogAllowance allowance, SnapshotMetadata recovered) {
+    public SnapshotSchedule(NodeSettings settings, LogSizeLimits allowance, SnapshotMetadata recovered) {
         this.allowance = allowance;
         checkpoints = settings.checkpoints;
         everyEntries = settings.snapshotEntries;
@@ -262,16 +262,16 @@ public final class SnapshotSchedule {
      * Ends the snapshot in progress, and returns the requests that a snapshot at {@code index} satisfies. The other
      * requests keep waiting.
      */
-    List<Request.TakeSnapshot> finish(long index) {
+    List<NodeRequest.TakeSnapshot> finish(long index) {
         cancel();
-        List<Request.TakeSnapshot> covered =
+        List<NodeRequest.TakeSnapshot> covered =
                 waiting.stream().filter(request -> request.minIndex <= index).toList();
         waiting.subList(0, covered.size()).clear();
         return covered;
     }
 
     /** Adds a request that waits for a snapshot covering at least the index {@code commit}. */
-    public void await(Request.TakeSnapshot request, long commit) {
+    public void await(NodeRequest.TakeSnapshot request, long commit) {
         request.minIndex = commit;
         waiting.removeIf(other -> !other.isOpen());
         waiting.add(request);

@@ -5,12 +5,12 @@ import dev.coracle.node.SnapshotStore;
 import dev.coracle.node.StateMachine;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.StorageObserver;
-import dev.coracle.node.internal.base.ApplicationAgent;
-import dev.coracle.node.internal.base.Lifecycle;
-import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.base.ApplicationCodeWorker;
+import dev.coracle.node.internal.base.NodeLifecycle;
+import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.work.PinnedState;
-import dev.coracle.node.internal.work.SnapshotWork;
+import dev.coracle.node.internal.work.CapturedSnapshotState;
+import dev.coracle.node.internal.work.SnapshotWriterTask;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.SnapshotMetadata;
@@ -27,16 +27,16 @@ import org.slf4j.LoggerFactory;
  * The worker that does the slow operations on the snapshot store. It writes new snapshots, checks that stored ones are
  * readable, and deletes unneeded ones.
  */
-public final class SnapshotWriter extends ApplicationAgent {
-    private static final Logger LOGGER = LoggerFactory.getLogger(Logging.NAME);
+public final class SnapshotWriter extends ApplicationCodeWorker {
+    private static final Logger LOGGER = LoggerFactory.getLogger(NodeLogging.NAME);
 
     private final long group;
     private final int kept;
     private final SnapshotStore store;
     private final StorageObserver observer;
     private final Clock clock;
-    private final SpscAtomicArrayQueue<SnapshotWork> work;
-    private final SpscAtomicArrayQueue<SnapshotWork.Result> finished;
+    private final SpscAtomicArrayQueue<SnapshotWriterTask> work;
+    private final SpscAtomicArrayQueue<SnapshotWriterTask.Result> finished;
     private final Runnable wakeLoop;
 
     /**
@@ -49,9 +49,9 @@ public final class SnapshotWriter extends ApplicationAgent {
     public SnapshotWriter(
             NodeSettings settings,
             SnapshotStore store,
-            SpscAtomicArrayQueue<SnapshotWork> work,
-            SpscAtomicArrayQueue<SnapshotWork.Result> finished,
-            Lifecycle lifecycle,
+            SpscAtomicArrayQueue<SnapshotWriterTask> work,
+            SpscAtomicArrayQueue<SnapshotWriterTask.Result> finished,
+            NodeLifecycle lifecycle,
             Runnable wakeLoop) {
         super("snapshot", lifecycle);
         this.group = settings.group;
@@ -68,7 +68,7 @@ public final class SnapshotWriter extends ApplicationAgent {
      * Returns the next task without removing it, or null if there is none. Only the thread that runs this worker may
      * call this.
      */
-    public @Nullable SnapshotWork peek() {
+    public @Nullable SnapshotWriterTask peek() {
         return work.peek();
     }
 
@@ -83,24 +83,24 @@ public final class SnapshotWriter extends ApplicationAgent {
 
     @Override
     protected int turn(long nowNanos) throws StorageException {
-        SnapshotWork next = work.poll();
+        SnapshotWriterTask next = work.poll();
         if (next == null) {
             return 0;
         }
-        if (next instanceof SnapshotWork.Write write) {
-            PinnedState pinned = write.pinned();
+        if (next instanceof SnapshotWriterTask.Write write) {
+            CapturedSnapshotState pinned = write.pinned();
             if (pinned.claim()) {
                 report(write(pinned));
             }
-        } else if (next instanceof SnapshotWork.Verify verify) {
-            report(new SnapshotWork.Verified(verify.snapshot(), isReadable(verify.snapshot())));
-        } else if (next instanceof SnapshotWork.Clean clean) {
+        } else if (next instanceof SnapshotWriterTask.Verify verify) {
+            report(new SnapshotWriterTask.Verified(verify.snapshot(), isReadable(verify.snapshot())));
+        } else if (next instanceof SnapshotWriterTask.Clean clean) {
             report(clean(clean));
         }
         return 1;
     }
 
-    private synchronized SnapshotWork.Cleaned clean(SnapshotWork.Clean work) throws StorageException {
+    private synchronized SnapshotWriterTask.Cleaned clean(SnapshotWriterTask.Clean work) throws StorageException {
         requireNotAbandoned();
         for (EntryId id : work.unrecorded()) {
             LOGGER.info("the snapshot at {} was not installed, and is deleted", id.index());
@@ -111,11 +111,11 @@ public final class SnapshotWriter extends ApplicationAgent {
             store.purge(group, work.newest(), kept);
             observer.onSnapshotsPurged(clock.nanoTime() - begin);
         }
-        return new SnapshotWork.Cleaned(
+        return new SnapshotWriterTask.Cleaned(
                 work.wanted() != null && store.list(group).contains(work.wanted()));
     }
 
-    private void report(SnapshotWork.Result result) {
+    private void report(SnapshotWriterTask.Result result) {
         Check.that(finished.offer(result), "two snapshots were under way");
         wakeLoop.run();
     }
@@ -135,7 +135,7 @@ public final class SnapshotWriter extends ApplicationAgent {
      * Writes a snapshot. An {@link IOException}, from a full disk for example, fails only this snapshot and does not
      * stop the node. The log still has all entries, and the next attempt starts a new file.
      */
-    private SnapshotWork.Written write(PinnedState pinned) throws StorageException {
+    private SnapshotWriterTask.Written write(CapturedSnapshotState pinned) throws StorageException {
         long begin = clock.nanoTime();
         CountedOutput out = null;
         boolean failed = true;
@@ -156,10 +156,11 @@ public final class SnapshotWriter extends ApplicationAgent {
                 sink.commit();
             }
             failed = false;
-            return new SnapshotWork.Written(pinned.metadata, out.bytes + state.copiedBytes(), null);
+            return new SnapshotWriterTask.Written(pinned.metadata, out.bytes + state.copiedBytes(), null);
         } catch (IOException e) {
             LOGGER.error("the snapshot at {} could not be written", pinned.metadata.index(), e);
-            return new SnapshotWork.Written(pinned.metadata, 0, e.getMessage() == null ? e.toString() : e.getMessage());
+            return new SnapshotWriterTask.Written(
+                    pinned.metadata, 0, e.getMessage() == null ? e.toString() : e.getMessage());
         } finally {
             observer.onSnapshotWritten(clock.nanoTime() - begin, out == null ? 0 : out.bytes, failed);
         }
@@ -197,9 +198,9 @@ public final class SnapshotWriter extends ApplicationAgent {
 
     @Override
     protected int afterStop() {
-        SnapshotWork next = work.poll();
+        SnapshotWriterTask next = work.poll();
         while (next != null) {
-            if (next instanceof SnapshotWork.Write write) {
+            if (next instanceof SnapshotWriterTask.Write write) {
                 write.pinned().drop();
             }
             next = work.poll();

@@ -2,11 +2,11 @@ package dev.coracle.node.internal.storage;
 
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.internal.base.Lifecycle;
-import dev.coracle.node.internal.base.Logging;
-import dev.coracle.node.internal.base.NodeAgent;
+import dev.coracle.node.internal.base.AbstractNodeWorker;
+import dev.coracle.node.internal.base.NodeLifecycle;
+import dev.coracle.node.internal.base.NodeLogging;
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.work.FetchWork;
+import dev.coracle.node.internal.work.LogReadTask;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
 import java.util.List;
@@ -18,21 +18,21 @@ import org.slf4j.LoggerFactory;
  * The worker that reads log entries from disk when they are no longer cached, so that the event loop does not block on
  * the read.
  */
-public final class EntryReader extends NodeAgent {
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+public final class EntryReader extends AbstractNodeWorker {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeLogging.NAME);
 
     private final NodeSettings settings;
     private final LogStore log;
-    private final SpscAtomicArrayQueue<FetchWork> work;
-    private final SpscAtomicArrayQueue<FetchWork> finished;
+    private final SpscAtomicArrayQueue<LogReadTask> work;
+    private final SpscAtomicArrayQueue<LogReadTask> finished;
     private final Runnable wakeLoop;
 
     public EntryReader(
             NodeSettings settings,
             LogStore log,
-            SpscAtomicArrayQueue<FetchWork> work,
-            SpscAtomicArrayQueue<FetchWork> finished,
-            Lifecycle lifecycle,
+            SpscAtomicArrayQueue<LogReadTask> work,
+            SpscAtomicArrayQueue<LogReadTask> finished,
+            NodeLifecycle lifecycle,
             Runnable wakeLoop) {
         super("reader", lifecycle);
         this.settings = settings;
@@ -44,7 +44,7 @@ public final class EntryReader extends NodeAgent {
 
     @Override
     protected int turn(long nowNanos) throws StorageException {
-        FetchWork next = work.poll();
+        LogReadTask next = work.poll();
         if (next == null) {
             return 0;
         }

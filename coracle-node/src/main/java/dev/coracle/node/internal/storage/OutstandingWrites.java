@@ -1,9 +1,9 @@
 package dev.coracle.node.internal.storage;
 
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.base.Ticks;
-import dev.coracle.node.internal.work.Channels;
-import dev.coracle.node.internal.work.WriteWork;
+import dev.coracle.node.internal.base.RaftTickClock;
+import dev.coracle.node.internal.work.LogWriteTask;
+import dev.coracle.node.internal.work.WorkerQueues;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.Message;
@@ -31,10 +31,10 @@ public final class OutstandingWrites {
 
     private static final int QUIET_TICKS = 3;
 
-    private final Queue<WriteWork> writes;
-    private final Queue<WriteWork> written;
+    private final Queue<LogWriteTask> writes;
+    private final Queue<LogWriteTask> written;
     private final Runnable wakeStorage;
-    private final Ticks ticks;
+    private final RaftTickClock ticks;
     private final int maxOutstanding;
     private final long hangTicks;
 
@@ -86,7 +86,7 @@ public final class OutstandingWrites {
     private long roomProgressTick;
 
     public OutstandingWrites(
-            NodeSettings settings, HardState recovered, long storedCommit, Channels channels, Ticks ticks) {
+            NodeSettings settings, HardState recovered, long storedCommit, WorkerQueues channels, RaftTickClock ticks) {
         this.state = recovered;
         this.stateDurable = !recovered.isEmpty();
         this.durableCommit = storedCommit;
@@ -193,11 +193,11 @@ public final class OutstandingWrites {
         HardState next = append.hardState().isEmpty() ? postponed : append.hardState();
         postponed = null;
         if (next == null) {
-            submit(new WriteWork.Append(append));
+            submit(new LogWriteTask.Append(append));
             return;
         }
         state = next;
-        submit(new WriteWork.Append(new Message.StorageAppend(
+        submit(new LogWriteTask.Append(new Message.StorageAppend(
                 append.from(), next, append.entries(), append.snapshot(), append.responses())));
     }
 
@@ -216,7 +216,7 @@ public final class OutstandingWrites {
         state = postponed == null ? state : postponed;
         postponed = null;
         Check.that(state.commit() >= atLeast, "%d is handed over, though %d is committed", state.commit(), atLeast);
-        submit(new WriteWork.Commit(state));
+        submit(new LogWriteTask.Commit(state));
     }
 
     /**
@@ -227,10 +227,10 @@ public final class OutstandingWrites {
         HardState next = postponed == null ? HardState.EMPTY : postponed;
         state = postponed == null ? state : postponed;
         postponed = null;
-        submit(new WriteWork.Record(snapshot, next));
+        submit(new LogWriteTask.Record(snapshot, next));
     }
 
-    private void submit(WriteWork work) {
+    private void submit(LogWriteTask work) {
         Check.that(count <= maxOutstanding && writes.offer(work), "the storage writer's queue is full");
         if (count == 0) {
             lastProgressTick = ticks.now();
@@ -244,19 +244,19 @@ public final class OutstandingWrites {
      * Raft core requires; a failed write stops the node.
      */
     @Nullable
-    public WriteWork takeDone() {
-        WriteWork done = count == 0 ? null : written.poll();
+    public LogWriteTask takeDone() {
+        LogWriteTask done = count == 0 ? null : written.poll();
         if (done != null) {
             count--;
             finished++;
             lastProgressTick = ticks.now();
-            if (done instanceof WriteWork.Commit commit) {
+            if (done instanceof LogWriteTask.Commit commit) {
                 durableCommit = commit.state().commit();
             }
-            allDurable = !(done instanceof WriteWork.Append append)
+            allDurable = !(done instanceof LogWriteTask.Append append)
                     || !append.message().responses().isEmpty()
                     || !append.message().snapshot().isEmpty();
-            stateWritten |= done instanceof WriteWork.Append append
+            stateWritten |= done instanceof LogWriteTask.Append append
                     && !append.message().hardState().isEmpty();
             stateDurable |= stateWritten && allDurable;
         }

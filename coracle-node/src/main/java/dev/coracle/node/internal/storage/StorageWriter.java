@@ -2,10 +2,10 @@ package dev.coracle.node.internal.storage;
 
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
-import dev.coracle.node.internal.base.Lifecycle;
-import dev.coracle.node.internal.base.NodeAgent;
+import dev.coracle.node.internal.base.AbstractNodeWorker;
+import dev.coracle.node.internal.base.NodeLifecycle;
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.work.WriteWork;
+import dev.coracle.node.internal.work.LogWriteTask;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Nodes that share a log also share the sync. Their host calls {@link #maybeAppendBatch} and {@link #finishBatch} instead
  * of {@link #doWork}, and syncs in between.
  */
-public final class StorageWriter extends NodeAgent {
+public final class StorageWriter extends AbstractNodeWorker {
     /** An upper bound for the overhead of storing one entry in the log, in bytes. */
     private static final int RECORD_BYTES = 32;
 
@@ -41,8 +41,8 @@ public final class StorageWriter extends NodeAgent {
     private final long group;
     private final long maxBatchBytes;
     private final LogStore log;
-    private final Queue<WriteWork> work;
-    private final Queue<WriteWork> finished;
+    private final Queue<LogWriteTask> work;
+    private final Queue<LogWriteTask> finished;
 
     /**
      * The index up to which log entries may be deleted. It bypasses the write queue, because that queue is blocked when
@@ -53,7 +53,7 @@ public final class StorageWriter extends NodeAgent {
     private long released;
     private final Runnable wakeLoop;
 
-    private final List<WriteWork> batch = new ArrayList<>();
+    private final List<LogWriteTask> batch = new ArrayList<>();
     /** The size of the entries written since the last sync. */
     private long unsyncedBytes;
     /** Whether anything was written since the last sync. */
@@ -69,10 +69,10 @@ public final class StorageWriter extends NodeAgent {
     public StorageWriter(
             NodeSettings settings,
             LogStore log,
-            Queue<WriteWork> work,
-            Queue<WriteWork> finished,
+            Queue<LogWriteTask> work,
+            Queue<LogWriteTask> finished,
             AtomicLong releasableIndex,
-            Lifecycle lifecycle,
+            NodeLifecycle lifecycle,
             Runnable wakeLoop) {
         super("storage", lifecycle);
         this.group = settings.group;
@@ -166,14 +166,14 @@ public final class StorageWriter extends NodeAgent {
         mustSyncCommit = false;
         long bytes = 0;
         while (bytes < maxBatchBytes) {
-            WriteWork next = work.peek();
+            LogWriteTask next = work.peek();
             waitsForRoom = next != null && !log.makeRoom(group, maxBytes(next));
             if (next == null || waitsForRoom) {
                 // If the disk is full, the write stays in the queue, and is tried again later.
                 break;
             }
             work.poll();
-            if (next instanceof WriteWork.Append append) {
+            if (next instanceof LogWriteTask.Append append) {
                 Message.StorageAppend message = append.message();
                 write(message);
                 bytes += size(message.entries());
@@ -181,14 +181,14 @@ public final class StorageWriter extends NodeAgent {
                 // it to become durable (thesis §10.2.1).
                 mustSync |=
                         !message.responses().isEmpty() || !message.snapshot().isEmpty();
-            } else if (next instanceof WriteWork.Record record) {
+            } else if (next instanceof LogWriteTask.Record record) {
                 if (!record.state().isEmpty()) {
                     log.append(group, record.state(), List.of());
                 }
                 log.appendSnapshot(group, record.snapshot());
                 dirty = true;
                 mustSync = true;
-            } else if (next instanceof WriteWork.Commit commit) {
+            } else if (next instanceof LogWriteTask.Commit commit) {
                 log.append(group, commit.state(), List.of());
                 mustSyncCommit = true;
             }
@@ -199,7 +199,7 @@ public final class StorageWriter extends NodeAgent {
 
     /** Passes the batch back to the event loop, and returns its size. */
     private int finish() throws StorageException {
-        for (WriteWork done : batch) {
+        for (LogWriteTask done : batch) {
             release(done);
             Check.that(finished.offer(done), "more writes came back than were handed out");
         }
@@ -255,22 +255,22 @@ public final class StorageWriter extends NodeAgent {
      * If a finished write installed a snapshot from the leader, lets the log store delete the entries that the snapshot
      * replaced. For snapshots that this node takes itself, the event loop decides what to delete.
      */
-    private void release(WriteWork done) throws StorageException {
-        if (done instanceof WriteWork.Append append
+    private void release(LogWriteTask done) throws StorageException {
+        if (done instanceof LogWriteTask.Append append
                 && !append.message().snapshot().isEmpty()) {
             log.release(group, append.message().snapshot().index());
         }
     }
 
     /** Returns an upper bound for the bytes that a write adds to the log. */
-    private static long maxBytes(WriteWork next) {
-        if (next instanceof WriteWork.Append append) {
+    private static long maxBytes(LogWriteTask next) {
+        if (next instanceof LogWriteTask.Append append) {
             Message.StorageAppend message = append.message();
             return STATE_BYTES
                     + size(message.entries())
                     + maxBytes(message.snapshot().metadata());
         }
-        return STATE_BYTES + (next instanceof WriteWork.Record record ? maxBytes(record.snapshot()) : 0);
+        return STATE_BYTES + (next instanceof LogWriteTask.Record record ? maxBytes(record.snapshot()) : 0);
     }
 
     private static long maxBytes(SnapshotMetadata snapshot) {

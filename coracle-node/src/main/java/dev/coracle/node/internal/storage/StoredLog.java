@@ -3,10 +3,10 @@ package dev.coracle.node.internal.storage;
 import dev.coracle.node.LogStore;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.TermIndex;
-import dev.coracle.node.internal.base.Logging;
+import dev.coracle.node.internal.base.NodeLogging;
+import dev.coracle.node.internal.base.NodeMemoryQuotas;
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.base.Shares;
-import dev.coracle.node.internal.work.FetchWork;
+import dev.coracle.node.internal.work.LogReadTask;
 import dev.coracle.node.transport.ByteBudget;
 import dev.coracle.raft.Check;
 import dev.coracle.raft.Entry;
@@ -56,14 +56,14 @@ public final class StoredLog implements Storage {
      */
     private static final int MAX_CACHED_ENTRIES = 8 << 10;
 
-    private static final Logger LOG = LoggerFactory.getLogger(Logging.NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(NodeLogging.NAME);
 
     private final NodeSettings settings;
     private final LogStore store;
-    private final SpscAtomicArrayQueue<FetchWork> fetches;
+    private final SpscAtomicArrayQueue<LogReadTask> fetches;
     private final Runnable wakeReader;
     private final ByteBudget.Share cacheShare;
-    private final LentEntries lent;
+    private final LogReadMemoryTracker lent;
 
     private final HardState recoveredState;
     private final long storedCommit;
@@ -97,15 +97,15 @@ public final class StoredLog implements Storage {
      * The disk reads in progress, keyed by the id of the follower that needs the entries. A read for the state machine
      * has the key {@link RawNode#APPLY_THREAD}. Finished reads move to {@code fetched}, under the same keys.
      */
-    private final Map<Long, FetchWork> fetching = new LinkedHashMap<>();
+    private final Map<Long, LogReadTask> fetching = new LinkedHashMap<>();
 
-    private final Map<Long, FetchWork> fetched = new LinkedHashMap<>();
-    private final ArrayDeque<FetchWork> waiting = new ArrayDeque<>();
+    private final Map<Long, LogReadTask> fetched = new LinkedHashMap<>();
+    private final ArrayDeque<LogReadTask> waiting = new ArrayDeque<>();
 
     /**
      * The reads that have failed temporarily since the last tick. They stay in {@link #fetching} until the next tick.
      */
-    private final List<FetchWork> postponed = new ArrayList<>();
+    private final List<LogReadTask> postponed = new ArrayList<>();
 
     /**
      * The error message of the latest disk read that failed temporarily, or null. It is cleared when a read succeeds,
@@ -118,11 +118,11 @@ public final class StoredLog implements Storage {
             LogStore store,
             LogStore.Recovered recovered,
             HardState hardState,
-            SpscAtomicArrayQueue<FetchWork> fetches,
+            SpscAtomicArrayQueue<LogReadTask> fetches,
             Runnable wakeReader,
-            Shares shares) {
+            NodeMemoryQuotas shares) {
         this.cacheShare = shares.cache;
-        this.lent = new LentEntries(settings, shares);
+        this.lent = new LogReadMemoryTracker(settings, shares);
         this.settings = settings;
         this.store = store;
         this.fetches = fetches;
@@ -145,7 +145,7 @@ public final class StoredLog implements Storage {
         return empty;
     }
 
-    public LentEntries lent() {
+    public LogReadMemoryTracker lent() {
         return lent;
     }
 
@@ -154,7 +154,7 @@ public final class StoredLog implements Storage {
     }
 
     /**
-     * Returns the commit index that was on disk at startup. {@link Recovery} may have deduced a higher commit index
+     * Returns the commit index that was on disk at startup. {@link StartupLogRecovery} may have deduced a higher commit index
      * from the log; {@link #recoveredState} has that one.
      */
     public long storedCommit() {
@@ -336,7 +336,7 @@ public final class StoredLog implements Storage {
      */
     public long compact(long index) {
         long upTo = index;
-        for (FetchWork read : fetching.values()) {
+        for (LogReadTask read : fetching.values()) {
             if (!postponed.contains(read)) {
                 upTo = Math.min(upTo, read.low - 1);
             }
@@ -363,7 +363,7 @@ public final class StoredLog implements Storage {
      *
      * @param core a callback that makes the Raft core ask for the entries again
      */
-    public void onFetched(FetchWork work, Consumer<EntryFetch> core) {
+    public void onFetched(LogReadTask work, Consumer<EntryFetch> core) {
         while (!waiting.isEmpty() && fetches.offer(waiting.peekFirst())) {
             waiting.removeFirst();
             wakeReader.run();
@@ -397,7 +397,7 @@ public final class StoredLog implements Storage {
         }
     }
 
-    private void end(FetchWork work, Consumer<EntryFetch> core) {
+    private void end(LogReadTask work, Consumer<EntryFetch> core) {
         fetching.remove(work.fetch.to());
         lent.onRead(work.fetch, work.maxSize, work.entries);
         core.accept(work.fetch);
@@ -433,7 +433,7 @@ public final class StoredLog implements Storage {
             List<Entry> entries = tail.entries(low, high, lent.cachedBytes(fetch, maxSize));
             return lent.tryLend(fetch, entries) ? hit(entries) : null;
         }
-        FetchWork ready = fetched.get(fetch.to());
+        LogReadTask ready = fetched.get(fetch.to());
         if (ready != null) {
             if (isCurrent(ready) && ready.has(low)) {
                 return take(ready, low, Math.min(high, ready.low + ready.entries.size()), maxSize);
@@ -442,8 +442,8 @@ public final class StoredLog implements Storage {
         }
         long readBytes = lent.readBytes(fetch, maxSize);
         if (!fetching.containsKey(fetch.to()) && lent.tryRead(fetch, readBytes)) {
-            FetchWork work =
-                    new FetchWork(fetch, low, Math.min(high, tail.firstIndex()), readBytes, low <= recoveredIndex);
+            LogReadTask work =
+                    new LogReadTask(fetch, low, Math.min(high, tail.firstIndex()), readBytes, low <= recoveredIndex);
             fetching.put(fetch.to(), work);
             settings.storageObserver.onCacheMiss();
             if (fetches.offer(work)) {
@@ -459,7 +459,7 @@ public final class StoredLog implements Storage {
      * Tells whether entries that were read from disk are still in the log. By Raft's log matching property, it is
      * enough to check the last one.
      */
-    private boolean isCurrent(FetchWork ready) {
+    private boolean isCurrent(LogReadTask ready) {
         long last = ready.low + ready.entries.size() - 1;
         return last <= lastIndex()
                 && last >= terms.baseIndex()
@@ -467,7 +467,7 @@ public final class StoredLog implements Storage {
                         == ready.entries.get(ready.entries.size() - 1).term();
     }
 
-    private List<Entry> take(FetchWork ready, long low, long high, long maxSize) {
+    private List<Entry> take(LogReadTask ready, long low, long high, long maxSize) {
         List<Entry> all = ready.entries;
         int from = (int) (low - ready.low);
         int to = from;

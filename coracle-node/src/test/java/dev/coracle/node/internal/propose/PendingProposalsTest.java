@@ -3,22 +3,22 @@ package dev.coracle.node.internal.propose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.coracle.node.internal.request.NodeRequest;
 import dev.coracle.node.internal.request.RecordingReply;
-import dev.coracle.node.internal.request.Request;
 import dev.coracle.raft.Check;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PendingProposalsTest {
-    private final List<Request.Replicated<?>> lost = new ArrayList<>();
+    private final List<NodeRequest.Replicated<?>> lost = new ArrayList<>();
     private final PendingProposals pending = new PendingProposals(lost::add);
     private final RecordingReply reply = new RecordingReply();
 
     @Test
     void findsTheRequestOfAnAppliedEntry() {
-        Request.Proposal first = add(1, 5);
-        Request.Proposal second = add(1, 7);
+        NodeRequest.Proposal first = add(1, 5);
+        NodeRequest.Proposal second = add(1, 7);
         assertThat(pending.take(1, 4)).isNull();
         assertThat((Object) pending.take(1, 5)).isSameAs(first);
         assertThat(pending.take(1, 6)).isNull();
@@ -29,7 +29,7 @@ class PendingProposalsTest {
 
     @Test
     void anEntryOfAnotherTermMeansThatTheRequestIsLost() {
-        Request.Proposal proposal = add(1, 5);
+        NodeRequest.Proposal proposal = add(1, 5);
         assertThat(pending.take(2, 5)).isNull();
         assertThat(lost).containsExactly(proposal);
         assertThat(pending.size()).isZero();
@@ -37,10 +37,10 @@ class PendingProposalsTest {
 
     @Test
     void theAppliedEntryDecidesBetweenTwoRequestsAtOneIndex() {
-        Request.Proposal old5 = add(1, 5);
-        Request.Proposal old6 = add(1, 6);
-        Request.Proposal old7 = add(1, 7);
-        Request.Proposal new6 = add(3, 6);
+        NodeRequest.Proposal old5 = add(1, 5);
+        NodeRequest.Proposal old6 = add(1, 6);
+        NodeRequest.Proposal old7 = add(1, 7);
+        NodeRequest.Proposal new6 = add(3, 6);
         assertThat((Object) pending.take(1, 5)).isSameAs(old5);
         assertThat(lost).as("the old entries may still win").isEmpty();
         assertThat((Object) pending.take(3, 6)).isSameAs(new6);
@@ -51,19 +51,19 @@ class PendingProposalsTest {
 
     @Test
     void anOvertakenRequestWinsIfItsEntryIsTheOneThatIsApplied() {
-        Request.Proposal old6 = add(1, 6);
-        Request.Proposal new6 = add(3, 6);
+        NodeRequest.Proposal old6 = add(1, 6);
+        NodeRequest.Proposal new6 = add(3, 6);
         assertThat((Object) pending.take(1, 6)).isSameAs(old6);
         assertThat(lost).containsExactly(new6);
     }
 
     @Test
     void everyRequestThatASnapshotCoversIsReportedAsSkipped() {
-        Request.Proposal old8 = add(1, 8);
-        Request.Proposal new7 = add(2, 7);
-        Request.Proposal new8 = add(2, 8);
-        Request.Proposal new9 = add(2, 9);
-        List<Request.Replicated<?>> skipped = new ArrayList<>();
+        NodeRequest.Proposal old8 = add(1, 8);
+        NodeRequest.Proposal new7 = add(2, 7);
+        NodeRequest.Proposal new8 = add(2, 8);
+        NodeRequest.Proposal new9 = add(2, 9);
+        List<NodeRequest.Replicated<?>> skipped = new ArrayList<>();
         pending.skipTo(8, skipped::add);
         assertThat(skipped).containsExactlyInAnyOrder(old8, new7, new8);
         assertThat((Object) pending.take(2, 9)).isSameAs(new9);
@@ -78,8 +78,8 @@ class PendingProposalsTest {
                 .hasMessage("index 6 is applied, 5 was not");
     }
 
-    private Request.Proposal add(long term, long index) {
-        Request.Proposal proposal = reply.at(term, index);
+    private NodeRequest.Proposal add(long term, long index) {
+        NodeRequest.Proposal proposal = reply.at(term, index);
         pending.add(proposal);
         return proposal;
     }

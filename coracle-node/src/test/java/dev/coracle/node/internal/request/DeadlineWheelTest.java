@@ -17,7 +17,7 @@ class DeadlineWheelTest {
 
     @Test
     void aRequestExpiresAtItsDeadlineAndNotBefore() {
-        Request<?> request = reply.proposal(105);
+        NodeRequest<?> request = reply.proposal(105);
         wheel.add(request);
         assertThat(expired(100)).isEmpty();
         assertThat(expired(104)).isEmpty();
@@ -27,7 +27,7 @@ class DeadlineWheelTest {
 
     @Test
     void aRemovedRequestDoesNotExpire() {
-        Request<?> request = reply.proposal(5);
+        NodeRequest<?> request = reply.proposal(5);
         wheel.add(request);
         assertThat(wheel.remove(request)).isTrue();
         assertThat(wheel.remove(request)).isFalse();
@@ -37,15 +37,15 @@ class DeadlineWheelTest {
     @Test
     void aRequestAddedAfterItsDeadlineExpiresInTheNextSlice() {
         expired(1_000);
-        Request<?> request = reply.proposal(1_000);
+        NodeRequest<?> request = reply.proposal(1_000);
         wheel.add(request);
         assertThat(expired(1_010)).containsExactly(request);
     }
 
     @Test
     void aDeadlineInALaterRevolutionDoesNotExpireEarly() {
-        Request<?> near = reply.proposal(50);
-        Request<?> far = reply.proposal(50 + 1024 * SLICE);
+        NodeRequest<?> near = reply.proposal(50);
+        NodeRequest<?> far = reply.proposal(50 + 1024 * SLICE);
         wheel.add(near);
         wheel.add(far);
         assertThat(expired(60)).containsExactly(near);
@@ -59,18 +59,18 @@ class DeadlineWheelTest {
         System.out.println("seed " + seed);
         Random random = new Random(seed);
         long now = -50_000;
-        Set<Request<?>> open = new HashSet<>();
+        Set<NodeRequest<?>> open = new HashSet<>();
         for (int i = 0; i < 20_000; i++) {
-            Request<?> added = reply.proposal(now + 1 + random.nextInt(30_000));
+            NodeRequest<?> added = reply.proposal(now + 1 + random.nextInt(30_000));
             wheel.add(added);
             open.add(added);
             if (random.nextInt(3) == 0) {
-                Request<?> removed = open.iterator().next();
+                NodeRequest<?> removed = open.iterator().next();
                 assertThat(wheel.remove(removed)).isTrue();
                 open.remove(removed);
             }
             now += random.nextInt(40) == 0 ? random.nextInt(20_000) : random.nextInt(15);
-            for (Request<?> request : expired(now)) {
+            for (NodeRequest<?> request : expired(now)) {
                 assertThat(request.deadlineNanos).isLessThanOrEqualTo(now);
                 assertThat(open.remove(request)).isTrue();
             }
@@ -79,13 +79,13 @@ class DeadlineWheelTest {
                 assertThat(open).noneMatch(request -> request.deadlineNanos < late);
             }
         }
-        List<Request<?>> rest = new ArrayList<>();
+        List<NodeRequest<?>> rest = new ArrayList<>();
         wheel.forEach(rest::add);
         assertThat(rest).containsExactlyInAnyOrderElementsOf(open);
     }
 
-    private List<Request<?>> expired(long nowNanos) {
-        List<Request<?>> shown = new ArrayList<>();
+    private List<NodeRequest<?>> expired(long nowNanos) {
+        List<NodeRequest<?>> shown = new ArrayList<>();
         wheel.expire(nowNanos, request -> {
             shown.add(request);
             wheel.remove(request);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.internal.base.Lifecycle;
-import dev.coracle.node.internal.base.NodeAgent;
+import dev.coracle.node.internal.base.AbstractNodeWorker;
+import dev.coracle.node.internal.base.NodeLifecycle;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class OutOfMemoryTest {
     private static final int WITHOUT_MEMORY = 3;
 
-    private final Lifecycle lifecycle = new Lifecycle(1);
+    private final NodeLifecycle lifecycle = new NodeLifecycle(1);
     private final OutOfMemoryError error = new OutOfMemoryError("of this test");
     private final List<Object> told = new ArrayList<>();
     private int attempts;
@@ -27,7 +27,7 @@ class OutOfMemoryTest {
         told.add(event);
     }
 
-    private final NodeAgent agent = new NodeAgent("test", lifecycle) {
+    private final AbstractNodeWorker agent = new AbstractNodeWorker("test", lifecycle) {
         @Override
         protected int turn(long nowNanos) {
             throw error;
@@ -48,7 +48,7 @@ class OutOfMemoryTest {
 
     @Test
     void aRequestStaysOpenWhileItsReplyRunsOutOfMemory() {
-        Request.Proposal request = new Request.Proposal(new byte[1], null, 0, new Reply<@Nullable Object>() {
+        NodeRequest.Proposal request = new NodeRequest.Proposal(new byte[1], null, 0, new Reply<@Nullable Object>() {
             @Override
             public void done(@Nullable Object result) {
                 tell("done");
@@ -59,7 +59,7 @@ class OutOfMemoryTest {
                 tell(failure.kind());
             }
         });
-        NodeAgent ending = new NodeAgent("test", lifecycle) {
+        AbstractNodeWorker ending = new AbstractNodeWorker("test", lifecycle) {
             @Override
             protected int turn(long nowNanos) {
                 request.done("result");

@@ -21,12 +21,12 @@ public final class RecordingReply implements Reply<@Nullable Object> {
         failures.add(failure);
     }
 
-    Request.Proposal proposal(long deadlineNanos) {
-        return new Request.Proposal(new byte[10], null, deadlineNanos, this);
+    NodeRequest.Proposal proposal(long deadlineNanos) {
+        return new NodeRequest.Proposal(new byte[10], null, deadlineNanos, this);
     }
 
-    public Request.Proposal at(long term, long index) {
-        Request.Proposal proposal = proposal(0);
+    public NodeRequest.Proposal at(long term, long index) {
+        NodeRequest.Proposal proposal = proposal(0);
         proposal.setPosition(term, index);
         return proposal;
     }

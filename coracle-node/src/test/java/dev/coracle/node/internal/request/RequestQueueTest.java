@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.Failure;
 import dev.coracle.node.Reply;
-import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.NodeLifecycle;
 import dev.coracle.node.transport.ByteBudget;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class RequestQueueTest {
-    private final Lifecycle lifecycle = new Lifecycle(1);
+    private final NodeLifecycle lifecycle = new NodeLifecycle(1);
     private final RecordingReply reply = new RecordingReply();
 
     @Test
@@ -26,7 +26,7 @@ class RequestQueueTest {
             assertThat(failure.kind()).isEqualTo(Failure.Kind.OVERLOADED);
             assertThat(failure.text()).isEqualTo("requests of 276 bytes are open, 300 are allowed");
         });
-        Request<?> first = queue.poll();
+        NodeRequest<?> first = queue.poll();
         assertThat(first).isNotNull();
         queue.release(first.sizeBytes);
         queue.submit(reply.proposal(0));
@@ -37,7 +37,7 @@ class RequestQueueTest {
     @Test
     void everyRequestEndsOnceWhenTheNodeStopsMeanwhile() throws InterruptedException {
         for (int round = 0; round < 200; round++) {
-            Lifecycle stopping = new Lifecycle(1);
+            NodeLifecycle stopping = new NodeLifecycle(1);
             RequestQueue queue = new RequestQueue(1024, 1 << 20, ByteBudget.Share.UNLIMITED, stopping);
             AtomicInteger ends = new AtomicInteger();
             Reply<@Nullable Object> counting = new Reply<>() {
@@ -54,7 +54,7 @@ class RequestQueueTest {
             CountDownLatch begun = new CountDownLatch(1);
             Thread client = new Thread(() -> {
                 for (int i = 0; i < 500; i++) {
-                    queue.submit(new Request.Proposal(new byte[1], null, 0, counting));
+                    queue.submit(new NodeRequest.Proposal(new byte[1], null, 0, counting));
                     if (i == 50) {
                         begun.countDown();
                     }
@@ -63,7 +63,7 @@ class RequestQueueTest {
             client.start();
             begun.await();
             stopping.stop();
-            for (Request<?> request = queue.poll(); request != null; request = queue.poll()) {
+            for (NodeRequest<?> request = queue.poll(); request != null; request = queue.poll()) {
                 request.fail(stopping.stoppedFailure());
             }
             client.join();

@@ -23,7 +23,7 @@ class SnapshotScheduleTest {
     }
 
     private static SnapshotSchedule schedule(NodeConfig config, long spareBytes, SnapshotMetadata recovered) {
-        LogAllowance allowance = new LogAllowance(NodeConfigs.settingsOf(config), () -> spareBytes);
+        LogSizeLimits allowance = new LogSizeLimits(NodeConfigs.settingsOf(config), () -> spareBytes);
         allowance.tick();
         return new SnapshotSchedule(NodeConfigs.settingsOf(config), allowance, recovered);
     }

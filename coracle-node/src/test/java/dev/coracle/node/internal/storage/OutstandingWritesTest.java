@@ -3,9 +3,9 @@ package dev.coracle.node.internal.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.base.Ticks;
-import dev.coracle.node.internal.work.Channels;
-import dev.coracle.node.internal.work.WriteWork;
+import dev.coracle.node.internal.base.RaftTickClock;
+import dev.coracle.node.internal.work.LogWriteTask;
+import dev.coracle.node.internal.work.WorkerQueues;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.HardState;
 import dev.coracle.raft.Message;
@@ -18,15 +18,15 @@ import org.jctools.queues.atomic.SpscAtomicArrayQueue;
 import org.junit.jupiter.api.Test;
 
 class OutstandingWritesTest {
-    private final SpscAtomicArrayQueue<WriteWork> handed = new SpscAtomicArrayQueue<>(8);
+    private final SpscAtomicArrayQueue<LogWriteTask> handed = new SpscAtomicArrayQueue<>(8);
     private final NodeSettings settings = new NodeSettings();
-    private final Ticks ticks = new Ticks(settings);
+    private final RaftTickClock ticks = new RaftTickClock(settings);
     private final OutstandingWrites writes =
             new OutstandingWrites(settings, new HardState(1, 1, 0), 0, channels(), ticks);
 
-    private Channels channels() {
+    private WorkerQueues channels() {
         Runnable wake = () -> {};
-        return new Channels(
+        return new WorkerQueues(
                 handed,
                 new SpscAtomicArrayQueue<>(8),
                 new AtomicLong(),
@@ -75,8 +75,8 @@ class OutstandingWritesTest {
         assertThat(maybePostpone(5)).isTrue();
         SnapshotMetadata snapshot = new SnapshotMetadata(3, 1, ConfState.EMPTY);
         writes.add(snapshot);
-        assertThat(handed.poll()).isEqualTo(new WriteWork.Record(snapshot, new HardState(1, 1, 5)));
+        assertThat(handed.poll()).isEqualTo(new LogWriteTask.Record(snapshot, new HardState(1, 1, 5)));
         writes.addCommit(5);
-        assertThat(handed.poll()).isEqualTo(new WriteWork.Commit(new HardState(1, 1, 5)));
+        assertThat(handed.poll()).isEqualTo(new LogWriteTask.Commit(new HardState(1, 1, 5)));
     }
 }

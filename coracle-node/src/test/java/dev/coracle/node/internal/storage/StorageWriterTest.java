@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.coracle.node.Agent;
 import dev.coracle.node.LogStore;
-import dev.coracle.node.internal.base.Lifecycle;
+import dev.coracle.node.internal.base.NodeLifecycle;
 import dev.coracle.node.internal.base.NodeSettings;
-import dev.coracle.node.internal.work.WriteWork;
+import dev.coracle.node.internal.work.LogWriteTask;
 import dev.coracle.raft.ConfState;
 import dev.coracle.raft.Entry;
 import dev.coracle.raft.EntryType;
@@ -101,12 +101,12 @@ class StorageWriterTest {
     private static final Message ANSWER = Message.AppendReply.accepted(1, 2, 1, 1);
 
     private final NotingLog log = new NotingLog();
-    private final SpscAtomicArrayQueue<WriteWork> work = new SpscAtomicArrayQueue<>(16);
-    private final SpscAtomicArrayQueue<WriteWork> finished = new SpscAtomicArrayQueue<>(16);
+    private final SpscAtomicArrayQueue<LogWriteTask> work = new SpscAtomicArrayQueue<>(16);
+    private final SpscAtomicArrayQueue<LogWriteTask> finished = new SpscAtomicArrayQueue<>(16);
     private final AtomicLong releasableIndex = new AtomicLong();
     private int wakeUps;
     private final StorageWriter writer =
-            new StorageWriter(settings(), log, work, finished, releasableIndex, new Lifecycle(1), () -> wakeUps++);
+            new StorageWriter(settings(), log, work, finished, releasableIndex, new NodeLifecycle(1), () -> wakeUps++);
 
     private static NodeSettings settings() {
         NodeSettings settings = new NodeSettings();
@@ -154,7 +154,7 @@ class StorageWriterTest {
         writer.doWork(0);
         assertThat(log.calls).containsExactly("snapshot 9", "append 10 term 2", "sync", "release 9");
         log.calls.clear();
-        work.offer(new WriteWork.Record(new SnapshotMetadata(10, 2, ConfState.ofVoters(1L)), HardState.EMPTY));
+        work.offer(new LogWriteTask.Record(new SnapshotMetadata(10, 2, ConfState.ofVoters(1L)), HardState.EMPTY));
         writer.doWork(0);
         assertThat(log.calls).containsExactly("snapshot 10", "sync");
         log.calls.clear();
@@ -206,7 +206,7 @@ class StorageWriterTest {
     }
 
     private void offer(Message.StorageAppend message) {
-        work.offer(new WriteWork.Append(message));
+        work.offer(new LogWriteTask.Append(message));
     }
 
     private static Entry entry(long index, int size) {

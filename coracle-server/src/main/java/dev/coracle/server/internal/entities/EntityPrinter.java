@@ -9,14 +9,14 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.coracle.entities.EntityReport;
 import dev.coracle.entities.Page;
 import dev.coracle.entities.ParkedWork;
-import dev.coracle.server.internal.base.Terminal;
+import dev.coracle.server.internal.base.TerminalOutputEscaper;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;
 
 /** Prints entities and their parked (set aside) timers and messages, as text or as one ASCII-only JSON object. */
 public record EntityPrinter(PrintWriter out, boolean isJson) {
-    public void print(EntityReport entity, EntityValues values) throws JsonProcessingException {
+    public void print(EntityReport entity, EntityJsonView values) throws JsonProcessingException {
         if (isJson) {
             json(values.addTo(toJson(entity)));
             return;
@@ -78,7 +78,7 @@ public record EntityPrinter(PrintWriter out, boolean isJson) {
     }
 
     private void line(String text) {
-        out.println(Terminal.visible(text.codePoints()));
+        out.println(TerminalOutputEscaper.visible(text.codePoints()));
     }
 
     private static ObjectNode toJson(EntityReport entity) {

@@ -9,10 +9,10 @@ import dev.coracle.commands.DurationConverter;
 import dev.coracle.commands.SizeConverter;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.DirectoryConverter;
-import dev.coracle.server.internal.base.Addresses;
-import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.base.NetworkAddressParser;
+import dev.coracle.server.internal.base.ServerLoggers;
 import dev.coracle.server.internal.settings.ConfigException;
-import dev.coracle.server.internal.settings.FirstMembers;
+import dev.coracle.server.internal.settings.InitialMembersParser;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.RaftifyConfig.Concern;
 import java.io.IOException;
@@ -232,11 +232,13 @@ public abstract class MemberOptions {
     /** Reads the files that the options name, and returns a function that applies the options to a member's builder. */
     public final Consumer<RaftBuilder<?, ?, ?>> settings(RaftifyConfig config) throws ConfigException, IOException {
         refuseUnsupported(config);
-        config.warnings().forEach(Loggers.MEMBER::warn);
-        String listening = Addresses.parse("--raft-addr", raftAddress).toString();
+        config.warnings().forEach(ServerLoggers.MEMBER::warn);
+        String listening =
+                NetworkAddressParser.parse("--raft-addr", raftAddress).toString();
         String advertised = advertisedAddress == null
                 ? listening
-                : Addresses.parse("--advertise-addr", advertisedAddress).toString();
+                : NetworkAddressParser.parse("--advertise-addr", advertisedAddress)
+                        .toString();
         TlsFiles tls = certificates == null ? null : certificates.read(certificates.authorities);
         Consumer<RaftBuilder<?, ?, ?>> chosen = chooseOrigin(advertised);
         return builder -> {
@@ -320,7 +322,9 @@ public abstract class MemberOptions {
 
     /** Returns the member's data directory. */
     public Path directory() {
-        return dataDirectory == null ? defaultDirectory(Addresses.parse("--raft-addr", raftAddress)) : dataDirectory;
+        return dataDirectory == null
+                ? defaultDirectory(NetworkAddressParser.parse("--raft-addr", raftAddress))
+                : dataDirectory;
     }
 
     /** Returns the name of the command-line option that corresponds to a framework setting, for error messages. */
@@ -366,7 +370,7 @@ public abstract class MemberOptions {
             return builder -> builder.bootstrap(companions);
         } else if (origin.members != null) {
             String listOrFile = String.join(",", origin.members);
-            List<Member> members = FirstMembers.read("--cluster-config", listOrFile);
+            List<Member> members = InitialMembersParser.read("--cluster-config", listOrFile);
             if (members.stream().noneMatch(member -> member.address().equals(advertised))) {
                 throw new IllegalArgumentException(
                         (advertisedAddress == null ? "--raft-addr" : "--advertise-addr") + ": " + advertised
@@ -383,7 +387,8 @@ public abstract class MemberOptions {
             throw new IllegalArgumentException(option + ": has no address; give host:port, or leave the option out");
         }
         return typed.stream()
-                .map(address -> Addresses.parse(option, address.strip()).toString())
+                .map(address ->
+                        NetworkAddressParser.parse(option, address.strip()).toString())
                 .toArray(String[]::new);
     }
 

@@ -6,14 +6,14 @@ import dev.coracle.StopReason;
 import dev.coracle.node.StorageException;
 import dev.coracle.node.transport.HostPort;
 import dev.coracle.server.Signals;
-import dev.coracle.server.internal.base.Addresses;
-import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.base.NetworkAddressParser;
+import dev.coracle.server.internal.base.ServerLoggers;
 import dev.coracle.server.internal.settings.ConfigException;
 import dev.coracle.server.internal.settings.RaftifyConfig;
 import dev.coracle.server.internal.settings.SettingsFile;
-import dev.coracle.server.internal.settings.UnusedVariables;
-import dev.coracle.server.internal.web.PendingRequests;
-import dev.coracle.server.internal.web.StateRoutes;
+import dev.coracle.server.internal.settings.UnusedEnvironmentVariables;
+import dev.coracle.server.internal.web.PendingRequestLimiter;
+import dev.coracle.server.internal.web.StateMachineHttpRoutes;
 import dev.coracle.server.internal.web.WebApi;
 import java.io.IOException;
 import java.io.InputStream;
@@ -75,7 +75,7 @@ public final class MemberProcess {
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
 
-    private final PendingRequests webRequests = new PendingRequests(MAX_WEB_REQUESTS);
+    private final PendingRequestLimiter webRequests = new PendingRequestLimiter(MAX_WEB_REQUESTS);
     private final AtomicBoolean started = new AtomicBoolean();
     private final CompletableFuture<Void> told = new CompletableFuture<>();
     private @Nullable HostPort webHost;
@@ -87,9 +87,9 @@ public final class MemberProcess {
     public int call(Program program) {
         try {
             RaftifyConfig config = settings().config();
-            UnusedVariables.check(System.getenv(), spec.commandLine().getParseResult())
-                    .forEach(Loggers.MEMBER::warn);
-            webHost = webAddress == null ? null : Addresses.parse("--web-server", webAddress);
+            UnusedEnvironmentVariables.check(System.getenv(), spec.commandLine().getParseResult())
+                    .forEach(ServerLoggers.MEMBER::warn);
+            webHost = webAddress == null ? null : NetworkAddressParser.parse("--web-server", webAddress);
             return program.run(config);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage(), e);
@@ -103,7 +103,7 @@ public final class MemberProcess {
     }
 
     /** Returns the limit on pending requests that all routes of the web server share. */
-    public PendingRequests webRequests() {
+    public PendingRequestLimiter webRequests() {
         return webRequests;
     }
 
@@ -112,7 +112,7 @@ public final class MemberProcess {
      * the member. Otherwise the member could join its cluster and then fail because the web address is in use, which
      * would leave the cluster with a member that is down.
      */
-    public @Nullable WebApi begin(Consumer<String> logLevels, StateRoutes routes) throws IOException {
+    public @Nullable WebApi begin(Consumer<String> logLevels, StateMachineHttpRoutes routes) throws IOException {
         Runnable stop = () -> {
             told.complete(null);
             if (!started.get()) {
@@ -159,7 +159,8 @@ public final class MemberProcess {
                     try {
                         in.transferTo(OutputStream.nullOutputStream());
                     } catch (IOException e) {
-                        Loggers.MEMBER.debug("The standard input failed, which ends this process as its end does", e);
+                        ServerLoggers.MEMBER.debug(
+                                "The standard input failed, which ends this process as its end does", e);
                     }
                     stop.run();
                 },
@@ -177,7 +178,7 @@ public final class MemberProcess {
     }
 
     private int failed(@Nullable String text, @Nullable Throwable cause) {
-        Loggers.MEMBER.debug("Failed", cause);
+        ServerLoggers.MEMBER.debug("Failed", cause);
         spec.commandLine().getErr().println(spec.name() + ": " + settings().withSources(String.valueOf(text)));
         return CommandLine.ExitCode.SOFTWARE;
     }

@@ -7,18 +7,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command for memstore's map. Its result is false if it has a condition that did not hold, and true otherwise. A
- * cluster with raftify nodes supports only {@link Insert}, the only variant of raftify's command enum.
+ * cluster with raftify nodes supports only {@link InsertCommand}, the only variant of raftify's command enum.
  */
-public sealed interface MapCommand permits Insert, Change {
+public sealed interface MapCommand permits InsertCommand, PutOrDeleteCommand {
     /** The command codec, which uses bincode like raftify's memstore. */
     Codec<MapCommand> CODEC = new Codec<>() {
         @Override
         public byte[] encode(MapCommand command) {
             Bincode.Writer out = new Bincode.Writer();
-            if (command instanceof Insert insert) {
+            if (command instanceof InsertCommand insert) {
                 return out.u32(0).u64(insert.key()).string(insert.value()).toByteArray();
             }
-            Change change = (Change) command;
+            PutOrDeleteCommand change = (PutOrDeleteCommand) command;
             return out.u32(1)
                     .u64(change.key())
                     .optionalString(change.value())
@@ -31,8 +31,9 @@ public sealed interface MapCommand permits Insert, Change {
             Bincode.Reader in = new Bincode.Reader(bytes);
             try {
                 return in.variant(2, "command") == 0
-                        ? new Insert(in.u64("key"), in.string("value"))
-                        : new Change(in.u64("key"), in.optionalString("value"), in.optionalString("condition"));
+                        ? new InsertCommand(in.u64("key"), in.string("value"))
+                        : new PutOrDeleteCommand(
+                                in.u64("key"), in.optionalString("value"), in.optionalString("condition"));
             } catch (CodecException e) {
                 throw new IllegalArgumentException("command: " + e.getMessage(), e);
             }

@@ -109,7 +109,7 @@ public record RaftifyConfig(
             }
             return options.contains(key)
                     ? "is an option; put it below [" + command + "]"
-                    : Spelling.advice(
+                    : MisspelledNameMatcher.advice(
                             key,
                             keys,
                             "options belong below [" + command + "], and the top of the file takes "

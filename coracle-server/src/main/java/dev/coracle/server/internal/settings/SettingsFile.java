@@ -111,7 +111,7 @@ public final class SettingsFile extends OptionsFromEnvironment {
                     keys,
                     key -> RaftifyConfig.SETTINGS.contains(key)
                             ? "is no option; put it at the top of the file, above [" + command.name() + "]"
-                            : Spelling.advice(key, keys));
+                            : MisspelledNameMatcher.advice(key, keys));
         } catch (ConfigException e) {
             throw refusal(command, e);
         }

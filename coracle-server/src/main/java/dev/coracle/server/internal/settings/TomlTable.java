@@ -54,7 +54,7 @@ final class TomlTable {
      * @param keys the keys allowed at the top level
      */
     static TomlTable read(Path file, List<String> keys) throws ConfigException {
-        return read(file, keys, unknown -> Spelling.advice(unknown, keys));
+        return read(file, keys, unknown -> MisspelledNameMatcher.advice(unknown, keys));
     }
 
     /** Reads a file's top-level table. {@code advice} maps an unknown key to a hint for the error message. */
@@ -98,7 +98,7 @@ final class TomlTable {
     /** Returns the table at {@code key}, or null if there is none. The table may contain only {@code keys}. */
     @Nullable
     TomlTable table(String key, List<String> keys) throws ConfigException {
-        return table(key, keys, unknown -> Spelling.advice(unknown, keys));
+        return table(key, keys, unknown -> MisspelledNameMatcher.advice(unknown, keys));
     }
 
     /** Returns the table at {@code key}, or null. {@code advice} returns the hint for an unknown key in that table. */
@@ -123,7 +123,7 @@ final class TomlTable {
                         path(key) + "[" + i + "]",
                         array.get(i),
                         keys,
-                        unknown -> Spelling.advice(unknown, keys)));
+                        unknown -> MisspelledNameMatcher.advice(unknown, keys)));
             }
         }
         return tables;

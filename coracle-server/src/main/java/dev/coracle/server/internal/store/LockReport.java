@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import dev.coracle.server.internal.base.Terminal;
+import dev.coracle.server.internal.base.TerminalOutputEscaper;
 import dev.coracle.store.Contender;
 import dev.coracle.store.LockState;
 import java.time.Duration;
@@ -72,7 +72,7 @@ public final class LockReport {
 
     /** Truncates a string for display, and escapes its control and invisible characters. */
     public static String text(String raw) {
-        String shown = Terminal.visible(raw.codePoints().limit(MAX_CHARACTERS));
+        String shown = TerminalOutputEscaper.visible(raw.codePoints().limit(MAX_CHARACTERS));
         return raw.codePointCount(0, raw.length()) > MAX_CHARACTERS ? shown + "..." : shown;
     }
 

@@ -5,7 +5,7 @@ import dev.coracle.commands.DurationConverter;
 import dev.coracle.commands.SizeConverter;
 import dev.coracle.etcd.EtcdServer;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.base.ServerLoggers;
 import dev.coracle.server.internal.member.MemberOptions;
 import dev.coracle.server.internal.member.MemberProcess;
 import java.io.IOException;
@@ -97,7 +97,7 @@ public final class StoreOptions extends MemberOptions {
         if (maxStateBytes != null && maxStateBytes < LOCK_BYTES) {
             // Warn instead of failing, because an operator may set such a low limit on purpose, to stop the store from
             // growing.
-            Loggers.STORE.warn(
+            ServerLoggers.STORE.warn(
                     "--max-state-bytes: {} bytes leave hardly any room: even one lock may be refused as full. A number"
                             + " without a unit counts bytes; write a size such as 256MiB",
                     maxStateBytes);
@@ -175,7 +175,7 @@ public final class StoreOptions extends MemberOptions {
             socket.bind(new InetSocketAddress(address.host(), address.port()));
             if ((url.getScheme().equals("http") || noClientCertificates)
                     && !socket.getInetAddress().isLoopbackAddress()) {
-                Loggers.STORE.warn(
+                ServerLoggers.STORE.warn(
                         "{}: whoever reaches {} may read and change all keys; only https with clients' certificates keeps others out",
                         LISTEN,
                         url);

@@ -35,23 +35,23 @@ final class MemberRoutes {
             + " POST /snapshot, /leave, /leave_joint, /campaign, /transfer_leader/{id},"
             + " /demote/{term}/{leader_id}, /log/{levels}";
 
-    private final PendingRequests pending;
+    private final PendingRequestLimiter pending;
     private final Consumer<String> logLevels;
-    private final AfterStart<Raft<?, ?, ?>> started = new AfterStart<>();
+    private final LateInitializedValue<Raft<?, ?, ?>> started = new LateInitializedValue<>();
 
-    MemberRoutes(PendingRequests pending, Consumer<String> logLevels) {
+    MemberRoutes(PendingRequestLimiter pending, Consumer<String> logLevels) {
         this.pending = pending;
         this.logLevels = logLevels;
     }
 
     void addTo(RoutesConfig routes) {
-        HttpText.answerReads(routes, "/leader", this::leader);
-        HttpText.answerReads(routes, "/leader_id", this::leader);
-        HttpText.answerReads(routes, "/peers", context -> HttpText.json(context, peers()));
-        HttpText.answerReads(
+        HttpExchangeUtils.answerReads(routes, "/leader", this::leader);
+        HttpExchangeUtils.answerReads(routes, "/leader_id", this::leader);
+        HttpExchangeUtils.answerReads(routes, "/peers", context -> HttpExchangeUtils.json(context, peers()));
+        HttpExchangeUtils.answerReads(
                 routes,
                 "/debug",
-                context -> HttpText.json(context, raft().status().toJson()));
+                context -> HttpExchangeUtils.json(context, raft().status().toJson()));
         routes.post("/snapshot", context -> whenDone(context, () -> raft().snapshot()));
         routes.post("/leave", this::leave);
         routes.post("/leave_joint", context -> whenDone(context, () -> raft().leaveJoint()));
@@ -68,7 +68,7 @@ final class MemberRoutes {
     private void leader(Context context) {
         Member leader = raft().leader()
                 .orElseThrow(() -> new HttpResponseException(503, "no leader is known; ask again in a moment"));
-        HttpText.plain(context, Long.toUnsignedString(leader.id()));
+        HttpExchangeUtils.plain(context, Long.toUnsignedString(leader.id()));
     }
 
     private String peers() {
@@ -86,13 +86,13 @@ final class MemberRoutes {
     private void leave(Context context) {
         // Refuse a query string: it might name another member, but this request always removes the local member.
         if (!Objects.requireNonNullElse(context.queryString(), "").isEmpty()) {
-            UnreadParts.refuseQuery(context, "");
+            StrictRequestValidator.refuseQuery(context, "");
         }
         whenDone(context, () -> raft().leave());
     }
 
     private void transferLeader(Context context) {
-        long id = HttpText.u64("id", context, 2);
+        long id = HttpExchangeUtils.u64("id", context, 2);
         requireVoter("id", id);
         whenDone(context, () -> raft().transferLeadership(id));
     }
@@ -126,21 +126,21 @@ final class MemberRoutes {
                             : Long.toUnsignedString(status.leader()) + " leads; POST /transfer_leader/" + id
                                     + " makes this member lead instead");
         }
-        HttpText.plain(context, "OK");
+        HttpExchangeUtils.plain(context, "OK");
     }
 
     private void setLogLevels(Context context) {
         try {
-            logLevels.accept(HttpText.segment("levels", context, 2));
+            logLevels.accept(HttpExchangeUtils.segment("levels", context, 2));
         } catch (IllegalArgumentException e) {
             throw new HttpResponseException(400, String.valueOf(e.getMessage()));
         }
-        HttpText.plain(context, "OK");
+        HttpExchangeUtils.plain(context, "OK");
     }
 
     private void demote(Context context) {
-        long term = HttpText.u64("term", context, 2);
-        long next = HttpText.u64("leader_id", context, 3);
+        long term = HttpExchangeUtils.u64("term", context, 2);
+        long next = HttpExchangeUtils.u64("leader_id", context, 3);
         if (next != 0) {
             requireVoter("leader_id", next);
         }
@@ -148,7 +148,7 @@ final class MemberRoutes {
     }
 
     private void whenDone(Context context, Supplier<? extends CompletableFuture<?>> request) {
-        pending.answer(context, request, ignored -> HttpText.plain(context, "OK"));
+        pending.answer(context, request, ignored -> HttpExchangeUtils.plain(context, "OK"));
     }
 
     private Raft<?, ?, ?> raft() {

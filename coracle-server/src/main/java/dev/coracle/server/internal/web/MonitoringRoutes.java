@@ -13,23 +13,23 @@ import java.util.function.Supplier;
  * {@code /health/ready}.
  */
 final class MonitoringRoutes {
-    private final PendingRequests pending;
-    private final AfterStart<MonitoringEndpoints> endpoints = new AfterStart<>();
-    private final AfterStart<StatusPage> statusPage = new AfterStart<>();
+    private final PendingRequestLimiter pending;
+    private final LateInitializedValue<MonitoringEndpoints> endpoints = new LateInitializedValue<>();
+    private final LateInitializedValue<StatusPage> statusPage = new LateInitializedValue<>();
 
-    MonitoringRoutes(PendingRequests pending) {
+    MonitoringRoutes(PendingRequestLimiter pending) {
         this.pending = pending;
     }
 
     void addTo(RoutesConfig routes) {
-        HttpText.answerReads(routes, StatusPage.PAGE, this::show);
-        HttpText.answerReads(routes, StatusPage.DATA, this::show);
+        HttpExchangeUtils.answerReads(routes, StatusPage.PAGE, this::show);
+        HttpExchangeUtils.answerReads(routes, StatusPage.DATA, this::show);
         routes.post("/cluster/{id}/{action}", this::show);
-        HttpText.answerReads(routes, StoreStatusPage.LOCKS, this::show);
-        HttpText.answerReads(routes, "/locks/list/{which}", this::show);
+        HttpExchangeUtils.answerReads(routes, StoreStatusPage.LOCKS, this::show);
+        HttpExchangeUtils.answerReads(routes, "/locks/list/{which}", this::show);
         routes.post("/locks/free/{which}", this::show);
         routes.post("/locks/revoke/{lease}", this::show);
-        MonitoringEndpoints.PATHS.forEach(path -> HttpText.answerReads(routes, path, this::monitor));
+        MonitoringEndpoints.PATHS.forEach(path -> HttpExchangeUtils.answerReads(routes, path, this::monitor));
     }
 
     void serve(Raft<?, ?, ?> member, Supplier<String> metrics, StatusPage page) {
@@ -42,7 +42,7 @@ final class MonitoringRoutes {
             // Report the process as live during startup, which may wait a long time for the cluster. A liveness probe
             // must not kill it meanwhile.
             boolean asksForLife = context.path().equals(MonitoringEndpoints.LIVE);
-            HttpText.plain(context.status(asksForLife ? 200 : 503), "this member is still starting");
+            HttpExchangeUtils.plain(context.status(asksForLife ? 200 : 503), "this member is still starting");
             return;
         }
         respond(context, endpoints.get().get(context.path()));

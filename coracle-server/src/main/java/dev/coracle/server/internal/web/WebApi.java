@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /**
  * The HTTP API of one member. One {@link WebServer} serves the {@link MemberRoutes}, the {@link MonitoringRoutes}, and
- * the {@link StateRoutes} of the application. A request may be sent to any member. {@link Refusals} lists the HTTP
+ * the {@link StateMachineHttpRoutes} of the application. A request may be sent to any member. {@link HttpErrorMapper} lists the HTTP
  * status codes for errors.
  *
  * <p>IDs and terms are written as unsigned 64-bit decimal numbers. A {@code HEAD} request gets the same response as
@@ -27,12 +27,13 @@ public final class WebApi implements AutoCloseable {
      *     throw an {@link IllegalArgumentException} if the string is invalid
      * @throws IOException if the address cannot be bound
      */
-    public WebApi(HostPort address, PendingRequests pending, Consumer<String> logLevels, StateRoutes state)
+    public WebApi(
+            HostPort address, PendingRequestLimiter pending, Consumer<String> logLevels, StateMachineHttpRoutes state)
             throws IOException {
         member = new MemberRoutes(pending, logLevels);
         monitoring = new MonitoringRoutes(pending);
         server = WebServer.start(address, state.maxBodyBytes(), routes -> {
-            Refusals.addTo(routes, "The requests are " + state.usage() + MemberRoutes.USAGE);
+            HttpErrorMapper.addTo(routes, "The requests are " + state.usage() + MemberRoutes.USAGE);
             state.addTo(routes);
             member.addTo(routes);
             monitoring.addTo(routes);

@@ -1,8 +1,8 @@
 package dev.coracle.server.internal.web;
 
+import dev.coracle.node.transport.FileDescriptorCounter;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.node.transport.OpenFiles;
-import dev.coracle.server.internal.base.Loggers;
+import dev.coracle.server.internal.base.ServerLoggers;
 import io.javalin.Javalin;
 import io.javalin.config.JavalinConfig;
 import io.javalin.config.RoutesConfig;
@@ -78,7 +78,7 @@ final class WebServer implements AutoCloseable {
         } catch (RuntimeException e) {
             // Only log this. The member has already stopped, so the remaining requests could not have been served
             // anyway.
-            Loggers.WEB.warn("Some requests were cut off: {}", root(e).toString());
+            ServerLoggers.WEB.warn("Some requests were cut off: {}", root(e).toString());
         }
     }
 
@@ -91,7 +91,7 @@ final class WebServer implements AutoCloseable {
         config.router.ignoreTrailingSlashes = false;
         config.router.javaLangErrorHandler((response, error) -> {
             response.setStatus(500);
-            Loggers.WEB.error("A request failed", error);
+            ServerLoggers.WEB.error("A request failed", error);
         });
         // The pool's queue needs no limit of its own, because connections are limited and each has at most one task in
         // the queue.
@@ -112,7 +112,7 @@ final class WebServer implements AutoCloseable {
 
     private static void configureServer(Server server) {
         // Leave file descriptors for the Raft port, which uses up to half of them, and for the log.
-        int maxConnections = Math.min(MAX_CONNECTIONS, OpenFiles.free() / 4);
+        int maxConnections = Math.min(MAX_CONNECTIONS, FileDescriptorCounter.free() / 4);
         server.addBean(new NetworkConnectionLimit(maxConnections, server));
         ErrorHandler errors = new BadMessages();
         errors.setShowStacks(false);

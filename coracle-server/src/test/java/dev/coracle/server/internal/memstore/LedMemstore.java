@@ -38,9 +38,9 @@ final class LedMemstore {
 
     private static final int CATCH_UP_ENTRIES = 500;
 
-    private final Raft<MapCommand, Boolean, HashStore> raft;
+    private final Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft;
 
-    private LedMemstore(Raft<MapCommand, Boolean, HashStore> raft) {
+    private LedMemstore(Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft) {
         this.raft = raft;
     }
 
@@ -49,7 +49,8 @@ final class LedMemstore {
         for (int i = 0; i + 1 < arguments.length; i += 2) {
             options.put(arguments[i], arguments[i + 1]);
         }
-        try (Raft<MapCommand, Boolean, HashStore> raft = builder(options).start()) {
+        try (Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft =
+                builder(options).start()) {
             PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
             out.println("ready " + Long.toUnsignedString(raft.id()));
             var unused = raft.stopped().thenAccept(why -> {
@@ -64,9 +65,10 @@ final class LedMemstore {
         }
     }
 
-    private static RaftBuilder<MapCommand, Boolean, HashStore> builder(Map<String, String> options) throws IOException {
-        RaftBuilder<MapCommand, Boolean, HashStore> builder = Raft.builder(
-                        new HashStore(), MapCommand.CODEC, MapCommand.RESULT)
+    private static RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> builder(Map<String, String> options)
+            throws IOException {
+        RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> builder = Raft.builder(
+                        new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
                 .raftAddress(options.get("--addr"))
                 .tickInterval(Duration.ofMillis(50))
                 .electionTicks(Integer.parseInt(options.getOrDefault("--election-ticks", "10")))
@@ -131,7 +133,8 @@ final class LedMemstore {
     private String perform(String[] words) throws Exception {
         switch (words[0]) {
             case "put" ->
-                raft.propose(new Insert(Long.parseLong(words[1]), words[2])).join();
+                raft.propose(new InsertCommand(Long.parseLong(words[1]), words[2]))
+                        .join();
             case "fill" ->
                 fill(Long.parseLong(words[1]), Long.parseLong(words[2]), words[3], Integer.parseInt(words[4]));
             case "get" -> {
@@ -166,7 +169,7 @@ final class LedMemstore {
         AtomicReference<Throwable> one = new AtomicReference<>();
         for (long key = from; key < to; key++) {
             room.acquire();
-            var unused = raft.propose(new Insert(key, value)).whenComplete((nothing, failure) -> {
+            var unused = raft.propose(new InsertCommand(key, value)).whenComplete((nothing, failure) -> {
                 if (failure != null) {
                     failures.incrementAndGet();
                     one.set(failure);
@@ -180,12 +183,13 @@ final class LedMemstore {
         }
     }
 
-    private TextMap map() {
-        return raft.read(Consistency.STALE, HashStore::pin, TIMEOUT).join();
+    private ImmutableLongToStringMap map() {
+        return raft.read(Consistency.STALE, InMemoryMapStateMachine::pin, TIMEOUT)
+                .join();
     }
 
     /** What a node of raftify would say of this state. */
-    static String digest(TextMap map) throws IOException {
+    static String digest(ImmutableLongToStringMap map) throws IOException {
         long[] sum = new long[1];
         map.forEach((key, value) -> {
             for (byte each : (Long.toUnsignedString(key) + "=" + value + ";").getBytes(StandardCharsets.UTF_8)) {
@@ -195,7 +199,7 @@ final class LedMemstore {
         return map.size() + " " + Long.toUnsignedString(sum[0]);
     }
 
-    private static void dump(TextMap map, Path file) throws IOException {
+    private static void dump(ImmutableLongToStringMap map, Path file) throws IOException {
         StringBuilder lines = new StringBuilder();
         map.forEach((key, value) -> lines.append(Long.toUnsignedString(key))
                 .append('=')

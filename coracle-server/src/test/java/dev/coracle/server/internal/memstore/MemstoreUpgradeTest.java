@@ -42,7 +42,7 @@ class MemstoreUpgradeTest {
     private static final String WITHOUT_DELETIONS = "7b47f5f";
     private static final String ANSWER = "answer: ";
     private static final int SEGMENT_BYTES = 4 << 20;
-    private static final Change DELETE = new Change(0, null, null);
+    private static final PutOrDeleteCommand DELETE = new PutOrDeleteCommand(0, null, null);
 
     /**
      * Runs memstore's state machine on released jars, which do not include the examples. Each line of input, a directory and an
@@ -54,14 +54,14 @@ class MemstoreUpgradeTest {
         /** The arguments are the release and the founder's address. */
         public static void main(String[] arguments) throws Exception {
             boolean deletes = !arguments[0].equals(WITHOUT_DELETIONS);
-            Map<String, Raft<MapCommand, Boolean, HashStore>> running = new HashMap<>();
+            Map<String, Raft<MapCommand, Boolean, InMemoryMapStateMachine>> running = new HashMap<>();
             BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = input.readLine(); line != null; line = input.readLine()) {
                 String[] member = line.split("\t", -1);
-                try (Raft<MapCommand, Boolean, HashStore> raft = running.remove(line)) {
+                try (Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft = running.remove(line)) {
                     if (raft == null) {
                         var builder = Raft.builder(
-                                        new HashStore(),
+                                        new InMemoryMapStateMachine(),
                                         deletes ? MapCommand.CODEC : new InsertsOnly(),
                                         deletes ? MapCommand.RESULT : new NoResult())
                                 .dataDirectory(Path.of(member[0]))
@@ -72,7 +72,7 @@ class MemstoreUpgradeTest {
                                 line, (member[1].equals(arguments[1]) ? builder : builder.join(arguments[1])).start());
                     } else {
                         // Fails if the member has stopped, or cannot apply the log.
-                        raft.read(HashStore::pin).join();
+                        raft.read(InMemoryMapStateMachine::pin).join();
                     }
                 } catch (Exception e) {
                     System.out.println(ANSWER + e);
@@ -96,7 +96,7 @@ class MemstoreUpgradeTest {
             Bincode.Reader in = new Bincode.Reader(bytes);
             try {
                 in.variant(1, "command");
-                return new Insert(in.u64("key"), in.string("value"));
+                return new InsertCommand(in.u64("key"), in.string("value"));
             } catch (CodecException e) {
                 throw new IllegalArgumentException(e);
             }
@@ -118,7 +118,7 @@ class MemstoreUpgradeTest {
     @TempDir
     Path folder;
 
-    private final Map<Integer, Raft<MapCommand, Boolean, HashStore>> upgraded = new ConcurrentHashMap<>();
+    private final Map<Integer, Raft<MapCommand, Boolean, InMemoryMapStateMachine>> upgraded = new ConcurrentHashMap<>();
 
     /** Whether a key must have a value, by its acknowledged commands. */
     private final Map<Long, Boolean> expected = new ConcurrentHashMap<>();
@@ -167,7 +167,8 @@ class MemstoreUpgradeTest {
         over = true;
         load.join();
         for (var member : upgraded.values()) {
-            TextMap map = member.read(HashStore::pin).join();
+            ImmutableLongToStringMap map =
+                    member.read(InMemoryMapStateMachine::pin).join();
             expected.forEach((key, present) ->
                     assertThat(map.get(key) != null).as("key %d", key).isEqualTo(present));
         }
@@ -210,16 +211,16 @@ class MemstoreUpgradeTest {
                 .substring(ANSWER.length());
     }
 
-    private RaftBuilder<MapCommand, Boolean, HashStore> builder(int id) throws Exception {
+    private RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> builder(int id) throws Exception {
         return CommandLine.populateCommand(
-                        new MapOptions(),
+                        new MemstoreOptions(),
                         "--raft-addr=" + addresses.get(id - 1),
                         "--data-dir=" + folder.resolve("m" + id))
-                .builder(new HashStore(), RaftifyConfig.DEFAULT)
+                .builder(new InMemoryMapStateMachine(), RaftifyConfig.DEFAULT)
                 .segmentBytes(SEGMENT_BYTES);
     }
 
-    private RaftBuilder<MapCommand, Boolean, HashStore> versioned(int id) throws Exception {
+    private RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> versioned(int id) throws Exception {
         return builder(id).applicationVersion(1).commandVersion(command -> 1);
     }
 
@@ -243,7 +244,7 @@ class MemstoreUpgradeTest {
         }
     }
 
-    private static void assertRefused(Raft<MapCommand, Boolean, HashStore> member, String reason) {
+    private static void assertRefused(Raft<MapCommand, Boolean, InMemoryMapStateMachine> member, String reason) {
         assertThatThrownBy(member.propose(DELETE)::join)
                 .cause()
                 .hasMessageContaining(reason)
@@ -255,12 +256,12 @@ class MemstoreUpgradeTest {
         for (long key = 1; !over; key++) {
             LockSupport.parkNanos(5_000_000); // Only limits the rate.
             var member = upgraded.get((int) (key % 3) + 1);
-            if (member != null && succeeds(member.propose(new Insert(key, "value")))) {
+            if (member != null && succeeds(member.propose(new InsertCommand(key, "value")))) {
                 try {
                     expected.put(
                             key,
                             key % 2 == 0
-                                    || !member.propose(new Change(key, null, null))
+                                    || !member.propose(new PutOrDeleteCommand(key, null, null))
                                             .join());
                 } catch (CompletionException e) {
                     if (RaftException.of(e).certainty() != RaftException.Certainty.UNKNOWN) {

@@ -54,7 +54,7 @@ class RaftifyInteropTest {
     Path folder;
 
     private final List<RaftifyNode> rust = new ArrayList<>();
-    private final List<Raft<MapCommand, Boolean, HashStore>> java = new ArrayList<>();
+    private final List<Raft<MapCommand, Boolean, InMemoryMapStateMachine>> java = new ArrayList<>();
     private boolean passed;
 
     @BeforeAll
@@ -89,10 +89,10 @@ class RaftifyInteropTest {
         return node;
     }
 
-    private Raft<MapCommand, Boolean, HashStore> java(
-            String name, Consumer<RaftBuilder<MapCommand, Boolean, HashStore>> more) throws Exception {
-        RaftBuilder<MapCommand, Boolean, HashStore> builder = Raft.builder(
-                        new HashStore(), MapCommand.CODEC, MapCommand.RESULT)
+    private Raft<MapCommand, Boolean, InMemoryMapStateMachine> java(
+            String name, Consumer<RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine>> more) throws Exception {
+        RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> builder = Raft.builder(
+                        new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(folder.resolve(name))
                 .tickInterval(Duration.ofMillis(50))
@@ -100,29 +100,30 @@ class RaftifyInteropTest {
                 .segmentBytes(64 << 10)
                 .requestTimeout(TIMEOUT);
         more.accept(builder);
-        Raft<MapCommand, Boolean, HashStore> raft = builder.start();
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft = builder.start();
         java.add(raft);
         return raft;
     }
 
-    private static void put(Raft<MapCommand, Boolean, HashStore> raft, long key, String value) {
-        raft.propose(new Insert(key, value)).join();
+    private static void put(Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft, long key, String value) {
+        raft.propose(new InsertCommand(key, value)).join();
         assertThat(raft.read(store -> store.get(key)).join()).isEqualTo(value);
     }
 
     /** What a node of raftify would say of this state. */
-    private static String digest(Raft<MapCommand, Boolean, HashStore> raft) throws IOException {
-        return LedMemstore.digest(raft.read(dev.coracle.Consistency.STALE, HashStore::pin, TIMEOUT)
+    private static String digest(Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft) throws IOException {
+        return LedMemstore.digest(raft.read(dev.coracle.Consistency.STALE, InMemoryMapStateMachine::pin, TIMEOUT)
                 .join());
     }
 
     private static void sameEverywhere(
-            long size, List<Raft<MapCommand, Boolean, HashStore>> ours, List<RaftifyNode> theirs) throws Exception {
+            long size, List<Raft<MapCommand, Boolean, InMemoryMapStateMachine>> ours, List<RaftifyNode> theirs)
+            throws Exception {
         String[] expected = new String[1];
         Await.until("all nodes have the same " + size + " values", () -> {
             expected[0] = digest(ours.get(0));
             boolean same = expected[0].startsWith(size + " ");
-            for (Raft<MapCommand, Boolean, HashStore> each : ours) {
+            for (Raft<MapCommand, Boolean, InMemoryMapStateMachine> each : ours) {
                 same &= digest(each).equals(expected[0]);
             }
             for (RaftifyNode each : theirs) {
@@ -132,7 +133,7 @@ class RaftifyInteropTest {
         });
     }
 
-    private static long leaderOf(Raft<MapCommand, Boolean, HashStore> raft) {
+    private static long leaderOf(Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft) {
         return raft.leader().map(Member::id).orElse(0L);
     }
 
@@ -142,7 +143,7 @@ class RaftifyInteropTest {
     void oursJoinClustersOfTheirs() throws Exception {
         RaftifyNode one = ready();
         one.ok("put 1 one");
-        Raft<MapCommand, Boolean, HashStore> two = java("two", builder -> builder.join(one.address()));
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> two = java("two", builder -> builder.join(one.address()));
         assertThat(two.id()).isEqualTo(2);
         // A ticket from ours, which passes on to their leader, and gives theirs what it needs.
         RaftifyNode three = ready("--join", two.raftAddress());
@@ -167,7 +168,7 @@ class RaftifyInteropTest {
         two.close();
         Await.until("the others know their leader", () -> one.ok("leader").equals("3"));
         one.ok("put 8 eight");
-        Raft<MapCommand, Boolean, HashStore> again = java("two", builder -> builder.raftAddress(address));
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> again = java("two", builder -> builder.raftAddress(address));
         put(again, 9, "nine");
         sameEverywhere(9, List.of(again), List.of(one, three));
 
@@ -181,10 +182,10 @@ class RaftifyInteropTest {
 
     @Test
     void theirsJoinClustersOfOurs() throws Exception {
-        Raft<MapCommand, Boolean, HashStore> one =
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> one =
                 java("one", builder -> builder.dialect(Dialect.RAFT_RS).catchUpEntries(0));
         for (int key = 1; key <= 100; key++) {
-            one.propose(new Insert(key, "before")).join();
+            one.propose(new InsertCommand(key, "before")).join();
         }
         // A snapshot of ours: the log begins behind.
         one.snapshot().join();
@@ -204,9 +205,10 @@ class RaftifyInteropTest {
                 "theirs lead",
                 () -> three.ok("leader").equals("2") && two.ok("leader").equals("2"));
         // (By a snapshot theirs came to lead, which does not list itself: only the ticket's text says where it is.)
-        Raft<MapCommand, Boolean, HashStore> four = java("four", builder -> builder.join(three.address()));
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> four =
+                java("four", builder -> builder.join(three.address()));
         two.ok("put 103 four");
-        Raft<MapCommand, Boolean, HashStore> again = java("one", builder -> builder.raftAddress(address));
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> again = java("one", builder -> builder.raftAddress(address));
         sameEverywhere(103, List.of(again, four), List.of(two, three));
         Await.until(
                 "ours knows where the fourth is",
@@ -235,7 +237,7 @@ class RaftifyInteropTest {
                 new Member(1, addresses.get(0), Member.Role.LEADER),
                 Member.voter(2, addresses.get(1)),
                 Member.voter(3, addresses.get(2)));
-        Raft<MapCommand, Boolean, HashStore> two = java(
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> two = java(
                 "two",
                 builder -> builder.dialect(Dialect.RAFT_RS)
                         .raftAddress(addresses.get(1))
@@ -271,7 +273,7 @@ class RaftifyInteropTest {
                         && !threeAgain.ok("leader").equals("0")
                         && oneAgain.ok("leader").equals(threeAgain.ok("leader")));
         oneAgain.ok("put 6 six");
-        Raft<MapCommand, Boolean, HashStore> twoAgain =
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> twoAgain =
                 java("two", builder -> builder.raftAddress(addresses.get(1)).members(members));
         put(twoAgain, 7, "seven");
         sameEverywhere(7, List.of(twoAgain), List.of(oneAgain, threeAgain));
@@ -281,7 +283,7 @@ class RaftifyInteropTest {
     @Test
     void eachOfTheNineCallsIsAnsweredBothWays() throws Exception {
         RaftifyNode one = ready("--dir", "one");
-        Raft<MapCommand, Boolean, HashStore> two = java("two", builder -> builder.join(one.address()));
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> two = java("two", builder -> builder.join(one.address()));
 
         // Their client, at ours that follows and at ours that leads.
         for (int round = 0; round < 2; round++) {

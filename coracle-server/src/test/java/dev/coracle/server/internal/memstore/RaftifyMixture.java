@@ -264,8 +264,8 @@ final class RaftifyMixture implements AutoCloseable {
         }
     }
 
-    private TextMap expected() {
-        TextMap map = TextMap.EMPTY;
+    private ImmutableLongToStringMap expected() {
+        ImmutableLongToStringMap map = ImmutableLongToStringMap.EMPTY;
         for (Map.Entry<Long, String> each : written.entrySet()) {
             map = map.put(each.getKey(), each.getValue());
         }

@@ -81,8 +81,8 @@ class ReleasedMemstoreTest {
         Map<String, String> contents = Released.unpack(version, "native", folder);
         Process first = start(folder, 1, address(contents, 1));
         Process third = start(folder, 3, address(contents, 3));
-        try (Raft<MapCommand, Boolean, HashStore> second = Raft.builder(
-                        new HashStore(), MapCommand.CODEC, MapCommand.RESULT)
+        try (Raft<MapCommand, Boolean, InMemoryMapStateMachine> second = Raft.builder(
+                        new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
                 .raftAddress(address(contents, 2))
                 .dataDirectory(folder.resolve("m2"))
                 .start()) {
@@ -109,7 +109,7 @@ class ReleasedMemstoreTest {
             }
             assertThat(second.read(store -> store.get(1)).get()).isEqualTo("new");
             second.session(SessionId.parse(contents.get("session")), Long.parseLong(contents.get("session.next")))
-                    .propose(new Insert(2, "in the session of then"))
+                    .propose(new InsertCommand(2, "in the session of then"))
                     .get();
             assertThat(second.read(store -> store.get(2)).get()).isEqualTo("in the session of then");
         }
@@ -123,17 +123,20 @@ class ReleasedMemstoreTest {
         try (InputStream backup = Files.newInputStream(version.resolve("native.backup"))) {
             StoppedMember.restore(backup, folder);
         }
-        try (Raft<MapCommand, Boolean, HashStore> raft = Raft.builder(
-                        new HashStore(), MapCommand.CODEC, MapCommand.RESULT)
+        try (Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft = Raft.builder(
+                        new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(folder)
                 .start()) {
-            TextMap map = raft.read(HashStore::pin).get();
+            ImmutableLongToStringMap map =
+                    raft.read(InMemoryMapStateMachine::pin).get();
             assertThat(String.valueOf(map.size())).isEqualTo(contents.get("entries"));
-            assertThat(MapDigest.of(out -> HashStore.write(map, out)).sha256()).isEqualTo(contents.get("sha256"));
+            assertThat(MapDigest.of(out -> InMemoryMapStateMachine.write(map, out))
+                            .sha256())
+                    .isEqualTo(contents.get("sha256"));
             assertThat(raft.members()).hasSize(1);
             raft.session(SessionId.parse(contents.get("session")), Long.parseLong(contents.get("session.next")))
-                    .propose(new Insert(2, "in the old session"))
+                    .propose(new InsertCommand(2, "in the old session"))
                     .get();
             assertThat(raft.read(store -> store.get(2)).get()).isEqualTo("in the old session");
         }
@@ -154,7 +157,7 @@ class ReleasedMemstoreTest {
                         .extracting(Member::address)
                         .containsExactly(address(contents, 1), address(contents, 2), address(contents, 3));
             }
-            first.propose(new Insert(1, "new")).get();
+            first.propose(new InsertCommand(1, "new")).get();
             for (var member : List.of(first, second, third)) {
                 assertThat(member.read(store -> store.get(1)).get()).isEqualTo("new");
                 assertThat(member.snapshot().get()).isGreaterThan(Long.parseLong(contents.get("applied")));
@@ -173,12 +176,13 @@ class ReleasedMemstoreTest {
         try (var raft = startOnDisk(folder.resolve("restored"), "127.0.0.1:0")) {
             assertHas(raft, contents);
             assertThat(raft.members()).hasSize(1);
-            assertThat(raft.propose(new Insert(1, "new")).get()).isTrue();
+            assertThat(raft.propose(new InsertCommand(1, "new")).get()).isTrue();
         }
     }
 
-    private static Raft<MapCommand, Boolean, DiskStore> startOnDisk(Path directory, String address) throws Exception {
-        return Raft.builder(new DiskStore(), MapCommand.CODEC, MapCommand.RESULT)
+    private static Raft<MapCommand, Boolean, RocksDbMapStateMachine> startOnDisk(Path directory, String address)
+            throws Exception {
+        return Raft.builder(new RocksDbMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
                 .raftAddress(address)
                 .dataDirectory(directory)
                 .requestTimeout(Duration.ofSeconds(60))
@@ -186,8 +190,8 @@ class ReleasedMemstoreTest {
                 .start();
     }
 
-    private static void assertHas(Raft<MapCommand, Boolean, DiskStore> member, Map<String, String> contents)
-            throws Exception {
+    private static void assertHas(
+            Raft<MapCommand, Boolean, RocksDbMapStateMachine> member, Map<String, String> contents) throws Exception {
         assertThat(member.read(store -> MapDigest.of(store.snapshot())).get())
                 .isEqualTo(new MapDigest(Long.parseLong(contents.get("entries")), contents.get("sha256")));
         for (Map.Entry<String, String> each : contents.entrySet()) {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.Member;
-import dev.coracle.server.internal.base.Addresses;
+import dev.coracle.server.internal.base.NetworkAddressParser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -152,7 +152,7 @@ class ConfigTest {
 
     @Test
     void readsTheMembersOfRaftify() throws Exception {
-        assertThat(ClusterFile.read(file("""
+        assertThat(ClusterConfigParser.read(file("""
                 [[raft.peers]]
                 ip = "127.0.0.1"
                 port = 60061
@@ -198,7 +198,7 @@ class ConfigTest {
     void membersThatBreakARuleAreRefused(String peer, String complaint) throws IOException {
         String first = "{ ip = '127.0.0.1', port = 9, node_id = 9, role = 'leader' }";
         Path file = file("raft.peers = [ " + first + ", { " + peer + " } ]");
-        assertThatThrownBy(() -> ClusterFile.read(file))
+        assertThatThrownBy(() -> ClusterConfigParser.read(file))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageStartingWith(file + ": ")
                 .hasMessageContaining(complaint);
@@ -208,13 +208,13 @@ class ConfigTest {
     @ValueSource(strings = {"", "[raft]", "raft.peers = []"})
     void aFileWithoutMembersIsRefused(String text) throws IOException {
         Path file = file(text);
-        assertThatThrownBy(() -> ClusterFile.read(file)).hasMessageContaining("raft.peers: is missing");
+        assertThatThrownBy(() -> ClusterConfigParser.read(file)).hasMessageContaining("raft.peers: is missing");
     }
 
     @Test
     void learnersAloneAreRefused() throws IOException {
         Path file = file("raft.peers = [ { ip = '127.0.0.1', port = 9, node_id = 9, role = 'learner' } ]");
-        assertThatThrownBy(() -> ClusterFile.read(file)).hasMessageContaining("all are learners");
+        assertThatThrownBy(() -> ClusterConfigParser.read(file)).hasMessageContaining("all are learners");
     }
 
     @Test
@@ -231,7 +231,7 @@ class ConfigTest {
     @ValueSource(
             strings = {"", "host", ":1", "host:", "host:65536", "host:123456", "::1:80", "[::1]", "a b:1", "h/x:1"})
     void addressesThatAreNoneAreRefused(String text) {
-        assertThatThrownBy(() -> Addresses.parse("--raft-addr", text))
+        assertThatThrownBy(() -> NetworkAddressParser.parse("--raft-addr", text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--raft-addr: \"" + text + "\" must be host:port");
     }
@@ -239,7 +239,7 @@ class ConfigTest {
     @Test
     void addressesPrintAsTheyAreWritten() {
         for (String text : new String[] {"127.0.0.1:0", "localhost:65535", "[::1]:80", "node-1.example:7"}) {
-            assertThat(Addresses.parse("--raft-addr", text)).hasToString(text);
+            assertThat(NetworkAddressParser.parse("--raft-addr", text)).hasToString(text);
         }
     }
 
@@ -247,7 +247,7 @@ class ConfigTest {
     @CsvSource({"ip, localhost", "host, coracle-0.coracle", "host, 1a.example.", "host, 127.0.0.1"})
     void membersMayHaveHostNames(String key, String host) throws Exception {
         Path file = file("raft.peers = [{ %s = '%s', port = 9, node_id = 1, role = 'voter' }]".formatted(key, host));
-        assertThat(ClusterFile.read(file)).containsExactly(Member.voter(1, host + ":9"));
+        assertThat(ClusterConfigParser.read(file)).containsExactly(Member.voter(1, host + ":9"));
     }
 
     @Test

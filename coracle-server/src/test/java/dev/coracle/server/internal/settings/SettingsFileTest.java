@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.server.MemstoreCommand;
-import dev.coracle.server.internal.memstore.HashStore;
-import dev.coracle.server.internal.memstore.MapOptions;
+import dev.coracle.server.internal.memstore.InMemoryMapStateMachine;
+import dev.coracle.server.internal.memstore.MemstoreOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -44,7 +44,8 @@ class SettingsFileTest {
         SettingsFile settings = (SettingsFile) spec.preprocessor();
         try {
             command.parseArgs(all.toArray(String[]::new));
-            ((MapOptions) spec.mixins().get("member").userObject()).builder(new HashStore(), settings.config());
+            ((MemstoreOptions) spec.mixins().get("member").userObject())
+                    .builder(new InMemoryMapStateMachine(), settings.config());
             return "";
         } catch (ParameterException | ConfigException | IllegalArgumentException e) {
             return settings.withSources(e.getMessage());
@@ -148,7 +149,7 @@ class SettingsFileTest {
     void theSecondVariableOfAnOptionCountsUnlessTheFirstIsSet() {
         Map<String, String> environment =
                 Map.of("CORACLE_JOIN", "a:1", "CORACLE_DATA_DIR", "a", "CORACLE_DATA_DIRECTORY", "b");
-        assertThat(UnusedVariables.check(environment, command.parseArgs(ADDRESS)))
+        assertThat(UnusedEnvironmentVariables.check(environment, command.parseArgs(ADDRESS)))
                 .containsExactly("CORACLE_DATA_DIRECTORY: has no effect, since CORACLE_DATA_DIR is set");
     }
 
@@ -183,7 +184,8 @@ class SettingsFileTest {
     @ParameterizedTest
     @ValueSource(strings = {"PEER_ADR", "DATA_DRI", "PEER_ADDRESS", "DATADIR", "CA_CERT", "CONFIG_FILE"})
     void aMisspelledVariableIsRefused(String name) {
-        assertThatThrownBy(() -> UnusedVariables.check(Map.of("CORACLE_" + name, "a"), command.parseArgs(ADDRESS)))
+        assertThatThrownBy(() ->
+                        UnusedEnvironmentVariables.check(Map.of("CORACLE_" + name, "a"), command.parseArgs(ADDRESS)))
                 .hasMessageStartingWith("CORACLE_" + name + ": unknown variable, did you mean");
     }
 
@@ -200,16 +202,16 @@ class SettingsFileTest {
                 "MEMBER"
             })
     void aScriptsOwnVariableIsNoMisspelling(String name) {
-        assertThat(UnusedVariables.check(Map.of("CORACLE_" + name, "3"), command.parseArgs(ADDRESS)))
+        assertThat(UnusedEnvironmentVariables.check(Map.of("CORACLE_" + name, "3"), command.parseArgs(ADDRESS)))
                 .hasSize(1);
     }
 
     @Test
     void emptyFoundersAreRefusedUnlessAnotherOptionSaysHowToBegin() {
         Map<String, String> environment = Map.of("CORACLE_FOUNDERS", "");
-        assertThatThrownBy(() -> UnusedVariables.check(environment, command.parseArgs(ADDRESS)))
+        assertThatThrownBy(() -> UnusedEnvironmentVariables.check(environment, command.parseArgs(ADDRESS)))
                 .hasMessageContainingAll("CORACLE_FOUNDERS: \"\" must not be empty", "unset it");
-        assertThat(UnusedVariables.check(environment, command.parseArgs(ADDRESS, "--join=a:1")))
+        assertThat(UnusedEnvironmentVariables.check(environment, command.parseArgs(ADDRESS, "--join=a:1")))
                 .containsExactly("CORACLE_FOUNDERS: is empty, and counts as not set");
     }
 
@@ -217,7 +219,7 @@ class SettingsFileTest {
     void otherVariablesGetAWarningAtMost() {
         Map<String, String> environment = Map.of(
                 "CORACLE_PORT", "1", "CORACLE_WEB_SERVICE_HOST", "a", "CORACLE_PEER_ADDRS", "a:1", "CORACLE_CERT", "");
-        assertThat(UnusedVariables.check(environment, command.parseArgs(ADDRESS, "--companions=a:1")))
+        assertThat(UnusedEnvironmentVariables.check(environment, command.parseArgs(ADDRESS, "--companions=a:1")))
                 .containsExactly(
                         "CORACLE_CERT: is empty, and counts as not set",
                         "CORACLE_PEER_ADDRS: unknown variable, has no effect");

@@ -12,7 +12,7 @@ import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.server.MemstoreMain;
 import dev.coracle.server.StoreMain;
-import dev.coracle.server.internal.memstore.HashStore;
+import dev.coracle.server.internal.memstore.InMemoryMapStateMachine;
 import dev.coracle.server.internal.memstore.MapCommand;
 import dev.coracle.store.Hold;
 import dev.coracle.store.Op;
@@ -148,7 +148,7 @@ class StatusPageBrowserTest {
     @Test
     void thePageOfAHostShowsItsGroupsInAGrid() throws Exception {
         MemberObserver observer = new MemberObserver();
-        var type = GroupType.of("map", group -> new HashStore(), MapCommand.CODEC, MapCommand.RESULT);
+        var type = GroupType.of("map", group -> new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT);
         RaftHost host = RaftHost.builder()
                 .raftAddress(addresses.get(1))
                 .dataDirectory(folder.resolve("host"))
@@ -208,7 +208,7 @@ class StatusPageBrowserTest {
     }
 
     private Raft<?, ?, ?> join(int id) throws Exception {
-        Raft<?, ?, ?> member = Raft.builder(new HashStore(), MapCommand.CODEC, MapCommand.RESULT)
+        Raft<?, ?, ?> member = Raft.builder(new InMemoryMapStateMachine(), MapCommand.CODEC, MapCommand.RESULT)
                 .clusterName(CLUSTER)
                 .raftAddress(addresses.get(id))
                 .dataDirectory(folder.resolve(String.valueOf(id)))

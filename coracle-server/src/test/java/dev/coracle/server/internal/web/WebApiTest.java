@@ -12,9 +12,9 @@ import dev.coracle.StopReason;
 import dev.coracle.metrics.MemberObserver;
 import dev.coracle.metrics.StatusPage;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.server.internal.memstore.HashStore;
+import dev.coracle.server.internal.memstore.InMemoryMapStateMachine;
 import dev.coracle.server.internal.memstore.MapCommand;
-import dev.coracle.server.internal.memstore.MapRoutes;
+import dev.coracle.server.internal.memstore.MemstoreHttpRoutes;
 import dev.coracle.testsupport.Ports;
 import java.io.IOException;
 import java.net.Socket;
@@ -55,12 +55,12 @@ class WebApiTest {
     @TempDir
     private static Path folder;
 
-    private static Raft<MapCommand, Boolean, HashStore> single;
+    private static Raft<MapCommand, Boolean, InMemoryMapStateMachine> single;
     private static WebApi web;
 
     @BeforeAll
     static void startASingleMember() throws Exception {
-        HashStore store = new HashStore();
+        InMemoryMapStateMachine store = new InMemoryMapStateMachine();
         single = builder("single", store).start();
         web = start(single, store, 100);
     }
@@ -291,12 +291,12 @@ class WebApiTest {
         List<Member> members = List.of(
                 new Member(1, addresses.get(0), Member.Role.LEADER),
                 new Member(2, addresses.get(1), Member.Role.LEARNER));
-        try (Raft<MapCommand, Boolean, HashStore> voter = builder("voter")
+        try (Raft<MapCommand, Boolean, InMemoryMapStateMachine> voter = builder("voter")
                         .raftAddress(addresses.get(0))
                         .members(members)
                         .start();
                 WebApi voterApi = start(voter);
-                Raft<MapCommand, Boolean, HashStore> learner = builder("learner")
+                Raft<MapCommand, Boolean, InMemoryMapStateMachine> learner = builder("learner")
                         .raftAddress(addresses.get(1))
                         .members(members)
                         .start();
@@ -421,7 +421,7 @@ class WebApiTest {
 
     @Test
     void requestsBeyondTheBoundAreRefused() throws Exception {
-        try (WebApi busy = start(single, new HashStore(), 0)) {
+        try (WebApi busy = start(single, new InMemoryMapStateMachine(), 0)) {
             assertThat(send("GET", busy, "/store/1").status()).isEqualTo(503);
             assertThat(send("GET", busy, "/store/1").text()).contains("too many requests");
             assertThat(send("GET", busy, "/debug").status()).isEqualTo(200);
@@ -440,7 +440,7 @@ class WebApiTest {
     @Execution(ExecutionMode.CONCURRENT)
     void aMemberWithoutALeaderCannotServe() throws Exception {
         // The other two do not run: there is no majority.
-        try (Raft<MapCommand, Boolean, HashStore> alone = builder("alone")
+        try (Raft<MapCommand, Boolean, InMemoryMapStateMachine> alone = builder("alone")
                         .members(List.of(
                                 Member.voter(1, "127.0.0.1:1"),
                                 Member.voter(2, "127.0.0.1:2"),
@@ -461,7 +461,8 @@ class WebApiTest {
     @Test
     @Execution(ExecutionMode.CONCURRENT)
     void aMemberThatHasStoppedSaysSo() throws Exception {
-        Raft<MapCommand, Boolean, HashStore> stopped = builder("stopped").start();
+        Raft<MapCommand, Boolean, InMemoryMapStateMachine> stopped =
+                builder("stopped").start();
         try (WebApi api = start(stopped)) {
             stopped.close();
             for (String path : new String[] {"/store/1", "/store/1?consistency=stale", "/debug", "/digest"}) {
@@ -478,10 +479,10 @@ class WebApiTest {
     void anyMemberServesAnyRequest() throws Exception {
         List<AutoCloseable> open = new ArrayList<>();
         try {
-            List<Raft<MapCommand, Boolean, HashStore>> members = new ArrayList<>();
+            List<Raft<MapCommand, Boolean, InMemoryMapStateMachine>> members = new ArrayList<>();
             List<WebApi> apis = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
-                RaftBuilder<MapCommand, Boolean, HashStore> builder =
+                RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> builder =
                         builder("member-" + i).requestTimeout(Duration.ofSeconds(3));
                 if (i > 0) {
                     builder.join(members.get(0).raftAddress());
@@ -536,11 +537,12 @@ class WebApiTest {
         }
     }
 
-    private static RaftBuilder<MapCommand, Boolean, HashStore> builder(String directory) {
-        return builder(directory, new HashStore());
+    private static RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> builder(String directory) {
+        return builder(directory, new InMemoryMapStateMachine());
     }
 
-    private static RaftBuilder<MapCommand, Boolean, HashStore> builder(String directory, HashStore store) {
+    private static RaftBuilder<MapCommand, Boolean, InMemoryMapStateMachine> builder(
+            String directory, InMemoryMapStateMachine store) {
         return Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT)
                 .raftAddress("127.0.0.1:0")
                 .dataDirectory(folder.resolve(directory))
@@ -549,7 +551,8 @@ class WebApiTest {
                 .tickInterval(Duration.ofMillis(20));
     }
 
-    private static WebApi listen(HostPort address, PendingRequests pending, MapRoutes routes) throws IOException {
+    private static WebApi listen(HostPort address, PendingRequestLimiter pending, MemstoreHttpRoutes routes)
+            throws IOException {
         Consumer<String> logLevels = levels -> {
             if (!levels.equals("debug")) {
                 throw new IllegalArgumentException("log levels: \"" + levels + "\" is none");
@@ -559,18 +562,19 @@ class WebApiTest {
     }
 
     private static WebApi withoutMember(HostPort address) throws IOException {
-        PendingRequests pending = new PendingRequests(10);
-        return listen(address, pending, new MapRoutes(MAX_VALUE_BYTES, pending));
+        PendingRequestLimiter pending = new PendingRequestLimiter(10);
+        return listen(address, pending, new MemstoreHttpRoutes(MAX_VALUE_BYTES, pending));
     }
 
-    private static WebApi start(Raft<MapCommand, Boolean, HashStore> raft) throws IOException {
-        return start(raft, new HashStore(), 100);
+    private static WebApi start(Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft) throws IOException {
+        return start(raft, new InMemoryMapStateMachine(), 100);
     }
 
-    private static WebApi start(Raft<MapCommand, Boolean, HashStore> raft, HashStore store, int maxRequests)
+    private static WebApi start(
+            Raft<MapCommand, Boolean, InMemoryMapStateMachine> raft, InMemoryMapStateMachine store, int maxRequests)
             throws IOException {
-        PendingRequests pending = new PendingRequests(maxRequests);
-        MapRoutes routes = new MapRoutes(MAX_VALUE_BYTES, pending);
+        PendingRequestLimiter pending = new PendingRequestLimiter(maxRequests);
+        MemstoreHttpRoutes routes = new MemstoreHttpRoutes(MAX_VALUE_BYTES, pending);
         WebApi api = listen(ANY_PORT, pending, routes);
         routes.serve(raft);
         MemberObserver observer = new MemberObserver();

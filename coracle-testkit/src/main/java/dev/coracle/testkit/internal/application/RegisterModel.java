@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Tells the linearizability checker how a correct {@link RegisterMachine} behaves. The checker examines the operations
+ * Tells the linearizability checker how a correct {@link RegisterStateMachine} behaves. The checker examines the operations
  * on each key separately.
  */
 final class RegisterModel implements Model<String, Object, String> {

@@ -9,9 +9,9 @@ import java.util.random.RandomGenerator;
 
 /**
  * A workload of puts, compare-and-sets, appends, counter increments and reads on a few keys of a
- * {@link RegisterMachine}. Every value that is put or appended is unique, so a read shows which write it has seen.
+ * {@link RegisterStateMachine}. Every value that is put or appended is unique, so a read shows which write it has seen.
  */
-public final class RegisterWorkload implements Workload<String, String, RegisterMachine> {
+public final class RegisterWorkload implements Workload<String, String, RegisterStateMachine> {
     private static final int REGISTERS = 4;
     private static final int LISTS = 2;
 
@@ -31,8 +31,8 @@ public final class RegisterWorkload implements Workload<String, String, Register
     }
 
     @Override
-    public RegisterMachine newMachine() {
-        return new RegisterMachine();
+    public RegisterStateMachine newMachine() {
+        return new RegisterStateMachine();
     }
 
     @Override
@@ -49,7 +49,7 @@ public final class RegisterWorkload implements Workload<String, String, Register
     }
 
     @Override
-    public Action<String, String, RegisterMachine> next(RandomGenerator random) {
+    public Action<String, String, RegisterStateMachine> next(RandomGenerator random) {
         int kind = random.nextInt(10);
         if (kind < 5) {
             return Action.command(anyCommand(random));
@@ -80,7 +80,7 @@ public final class RegisterWorkload implements Workload<String, String, Register
                 : "put " + key + " " + value;
     }
 
-    private static Action<String, String, RegisterMachine> get(String key) {
+    private static Action<String, String, RegisterStateMachine> get(String key) {
         return Action.query("get " + key, store -> store.get(key));
     }
 
@@ -99,7 +99,7 @@ public final class RegisterWorkload implements Workload<String, String, Register
     }
 
     @Override
-    public List<Action<String, String, RegisterMachine>> lastQueries() {
+    public List<Action<String, String, RegisterStateMachine>> lastQueries() {
         return keys().stream().map(RegisterWorkload::get).toList();
     }
 

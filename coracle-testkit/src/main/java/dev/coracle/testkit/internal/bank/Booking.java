@@ -10,7 +10,7 @@ import java.util.List;
  * @param entry the log entry that created this line
  * @param debit for a credit or a refund, the log entry of the matching debit; otherwise equal to {@code entry}
  */
-public record Booking(Kind kind, Payment payment, Stamp entry, Stamp debit) {
+public record Booking(Kind kind, PaymentRequest payment, Stamp entry, Stamp debit) {
     public static final Codec<Booking> CODEC = Codec.records(Booking.class);
     static final Codec<List<Booking>> LIST = Codec.list(CODEC);
 

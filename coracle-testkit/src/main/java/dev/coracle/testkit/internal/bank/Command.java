@@ -3,12 +3,12 @@ package dev.coracle.testkit.internal.bank;
 /** A command or query for the state machine of a simulated bank account. */
 public sealed interface Command {
     /** A command that makes a payment immediately, and that requires the given application version. */
-    record Pay(Payment payment, int version) implements Command {}
+    record Pay(PaymentRequest payment, int version) implements Command {}
 
     /** A command that schedules a timer, which makes the payment after a delay. */
-    record Order(Payment payment, int delayMillis) implements Command {}
+    record Order(PaymentRequest payment, int delayMillis) implements Command {}
 
-    record Cancel(Payment payment) implements Command {}
+    record Cancel(PaymentRequest payment) implements Command {}
 
     /**
      * A command that completes a payment after the sender's account was debited. It either credits the recipient or

@@ -20,7 +20,7 @@ public final class EventQueue {
     /** If more events than this run at one instant, the simulation is taken to be in an endless loop. */
     private static final int MAX_EVENTS_AT_ONE_TIME = 1_000_000;
 
-    private final ThreadGuard guard = new ThreadGuard();
+    private final ConcurrentAccessDetector guard = new ConcurrentAccessDetector();
 
     private long[] times = new long[FIRST_CAPACITY];
     private long[] numbers = new long[FIRST_CAPACITY];
@@ -43,10 +43,10 @@ public final class EventQueue {
     private int eventsAtThisTime;
 
     /**
-     * Returns the {@code ThreadGuard} that protects this queue. A thread must stay inside the guard while it advances
+     * Returns the {@code ConcurrentAccessDetector} that protects this queue. A thread must stay inside the guard while it advances
      * the simulated time.
      */
-    public ThreadGuard guard() {
+    public ConcurrentAccessDetector guard() {
         return guard;
     }
 

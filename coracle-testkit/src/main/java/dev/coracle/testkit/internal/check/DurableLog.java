@@ -175,9 +175,9 @@ public final class DurableLog {
 
     private final class MemberRecords implements WalReader.Records {
         @Override
-        public void onEntry(Fields entry) {
+        public void onEntry(ProtobufFieldCursor entry) {
             CRC32C checksum = new CRC32C();
-            Fields field = new Fields(entry.bytes, entry.at, entry.end);
+            ProtobufFieldCursor field = new ProtobufFieldCursor(entry.bytes, entry.at, entry.end);
             for (int from = field.at; field.next(); from = field.at) {
                 if (field.number == CONTEXT_FIELD && field.value >= Long.BYTES) {
                     // Of the entry's context field, hash only the timestamp at the start. The timestamp may be followed

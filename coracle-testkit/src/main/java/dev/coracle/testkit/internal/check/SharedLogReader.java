@@ -3,7 +3,7 @@ package dev.coracle.testkit.internal.check;
 import dev.coracle.raft.EntryId;
 import dev.coracle.raft.HardState;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ public final class SharedLogReader implements WalReader.Records {
         this.disk = disk;
         this.key = key;
         this.listener = listener;
-        this.journal = new WalReader(disk, MemberFiles.JOURNAL, this);
+        this.journal = new WalReader(disk, MemberFilePaths.JOURNAL, this);
         this.log = new DurableLog(this::refresh, listener);
     }
 
@@ -77,7 +77,7 @@ public final class SharedLogReader implements WalReader.Records {
     }
 
     @Override
-    public void onEntry(Fields entry) {
+    public void onEntry(ProtobufFieldCursor entry) {
         long index = 0;
         while (entry.next()) {
             if (entry.number == 3) {
@@ -176,7 +176,7 @@ public final class SharedLogReader implements WalReader.Records {
 
     private void readNewestSummary() {
         String recorded = String.format(Locale.ROOT, "%016x-%016x.snap", 1, readSummary);
-        List<String> names = disk.durableNames(MemberFiles.SUMMARIES);
+        List<String> names = disk.durableNames(MemberFilePaths.SUMMARIES);
         if (names.contains(recorded)) {
             readSummary(recorded);
             return;
@@ -195,9 +195,10 @@ public final class SharedLogReader implements WalReader.Records {
     private void readSummary(String name) {
         replayed = Long.parseLong(name.substring(name.indexOf('-') + 1, name.indexOf('.')), 16);
         entries.headMap(replayed, true).clear();
-        byte[] file =
-                Objects.requireNonNull(disk.durableBytes(MemberFiles.SUMMARIES.resolve(name), 0, Integer.MAX_VALUE));
-        ByteBuffer in = new Fields(file, 0, file.length).field(2).field(1).remaining();
+        byte[] file = Objects.requireNonNull(
+                disk.durableBytes(MemberFilePaths.SUMMARIES.resolve(name), 0, Integer.MAX_VALUE));
+        ByteBuffer in =
+                new ProtobufFieldCursor(file, 0, file.length).field(2).field(1).remaining();
         for (int left = frame(in).getInt(1); left > 0; left--) {
             ByteBuffer head = frame(in);
             boolean own = head.getLong() == key;
@@ -252,7 +253,7 @@ public final class SharedLogReader implements WalReader.Records {
     }
 
     private void readFile(long first, long last, int length, List<EntryId> terms, Chain into) {
-        Path path = MemberFiles.replica(key).resolve(String.format(Locale.ROOT, "%016x.entries", first));
+        Path path = MemberFilePaths.replica(key).resolve(String.format(Locale.ROOT, "%016x.entries", first));
         byte[] file = disk.durableBytes(path, 0, length);
         ByteBuffer in = file == null || file.length < length ? null : ByteBuffer.wrap(file, 1, length - 1);
         for (long index = first; index <= last; index++) {

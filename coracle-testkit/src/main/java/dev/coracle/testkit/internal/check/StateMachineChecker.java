@@ -6,7 +6,7 @@ import dev.coracle.EntryInfo;
 import dev.coracle.StateMachine;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
-import dev.coracle.testkit.internal.base.Numbered;
+import dev.coracle.testkit.internal.base.RequestIdEnvelope;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -153,7 +153,7 @@ public final class StateMachineChecker<C, R extends @Nullable Object> {
      * value to give it a request number, that number is left out.
      */
     private static String text(@Nullable Object value) {
-        if (value instanceof Numbered<?> numbered) {
+        if (value instanceof RequestIdEnvelope<?> numbered) {
             return text(numbered.value());
         }
         String text = value instanceof byte[] bytes

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class WalReader {
     /** Receives each record that has become durable. */
     interface Records {
-        default void onEntry(Fields entry) {}
+        default void onEntry(ProtobufFieldCursor entry) {}
 
         default void onState(long term, long vote, long commit) {}
 
@@ -136,7 +136,7 @@ public final class WalReader {
                     break;
                 }
                 int start = in.position() + LENGTH_BYTES;
-                readRecord(new Fields(bytes, start, start + (int) size));
+                readRecord(new ProtobufFieldCursor(bytes, start, start + (int) size));
                 in.position(start + (int) (size + padding));
                 needed = LENGTH_BYTES;
             }
@@ -148,9 +148,9 @@ public final class WalReader {
         }
     }
 
-    private void readRecord(Fields record) {
+    private void readRecord(ProtobufFieldCursor record) {
         long type = 0;
-        @Nullable Fields data = null;
+        @Nullable ProtobufFieldCursor data = null;
         while (record.next()) {
             if (record.number == 1) {
                 type = record.value;

@@ -21,7 +21,7 @@ public final class RaftHostProcess {
 
     private final Map<String, GroupType<?, ?, ?>> types = new HashMap<>();
     private final Map<String, RaftNode> nodes = new HashMap<>();
-    private final Map<String, CreatedGroup> created = new TreeMap<>();
+    private final Map<String, DynamicGroupChecker> created = new TreeMap<>();
     private @Nullable RaftNode root;
     private @Nullable RaftHost host;
 
@@ -74,7 +74,7 @@ public final class RaftHostProcess {
      * Returns the groups created at run time that have started a replica in this process, with the latest group for
      * each name.
      */
-    Map<String, CreatedGroup> created() {
+    Map<String, DynamicGroupChecker> created() {
         return created;
     }
 

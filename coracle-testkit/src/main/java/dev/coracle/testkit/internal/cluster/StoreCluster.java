@@ -12,10 +12,10 @@ import dev.coracle.store.internal.member.StoreStateMachine;
 import dev.coracle.store.internal.model.Request;
 import dev.coracle.store.internal.model.StoreResponse;
 import dev.coracle.store.internal.wire.Wire;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.world.Host;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.world.SimProcess;
+import dev.coracle.testkit.internal.world.SimulatedMachine;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -24,10 +24,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** A {@link Cluster} whose members run a {@link Store}. */
+/** A {@link SingleGroupCluster} whose members run a {@link Store}. */
 public final class StoreCluster {
-    private final Cluster<Request, StoreResponse> cluster;
-    private final Processes processes;
+    private final SingleGroupCluster<Request, StoreResponse> cluster;
+    private final SimulationEnvironment processes;
     private final Store.Builder stores;
     private final Duration leaseTtl;
 
@@ -35,18 +35,18 @@ public final class StoreCluster {
     private final Map<Integer, Store> members = new HashMap<>();
 
     private BiConsumer<SimProcess, Store> afterStart = (process, store) -> {};
-    private Function<Host, Heap> heaps = host -> Heap.UNKNOWN;
+    private Function<SimulatedMachine, Heap> heaps = host -> Heap.UNKNOWN;
 
     /** Creates a cluster in which no member runs yet. */
     public StoreCluster(
-            Processes processes,
+            SimulationEnvironment processes,
             Duration leaseTtl,
             UnaryOperator<RaftBuilder<Request, StoreResponse, ? extends StateMachine<Request, StoreResponse>>>
                     settings) {
         this.processes = processes;
         this.leaseTtl = leaseTtl;
-        stores = Store.builder().leaseTtl(leaseTtl).requestTimeout(Timing.REQUEST_TIMEOUT);
-        cluster = new Cluster<>(
+        stores = Store.builder().leaseTtl(leaseTtl).requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT);
+        cluster = new SingleGroupCluster<>(
                 processes, Wire.REQUESTS, Wire.REPLIES, host -> new StoreStateMachine(host.clock()), settings);
         cluster.setBuilders((host, machine) -> {
             Objects.requireNonNull(host.process()).setHeap(heaps.apply(host));
@@ -62,7 +62,7 @@ public final class StoreCluster {
         World world = process.world();
         RunningStoreMember member =
                 new RunningStoreMember(Objects.requireNonNull(cluster.member(host)), machine(host), world);
-        Store store = new DefaultStore(member, world, leaseTtl, Timing.REQUEST_TIMEOUT);
+        Store store = new DefaultStore(member, world, leaseTtl, SimulationTimeouts.REQUEST_TIMEOUT);
         members.put(host, store);
         afterStart.accept(process, store);
     }
@@ -79,7 +79,7 @@ public final class StoreCluster {
      * Sets the function that chooses, at each start of a member, the heap size and layout that the member sees. By
      * default, members do not know the size of their heaps.
      */
-    public void setHeaps(Function<Host, Heap> chooser) {
+    public void setHeaps(Function<SimulatedMachine, Heap> chooser) {
         heaps = chooser;
     }
 
@@ -88,7 +88,7 @@ public final class StoreCluster {
         return (StoreStateMachine) Objects.requireNonNull(cluster.machine(host)).machine();
     }
 
-    public Cluster<?, ?> cluster() {
+    public SingleGroupCluster<?, ?> cluster() {
         return cluster;
     }
 
@@ -97,7 +97,7 @@ public final class StoreCluster {
      * the simulation until the member has started.
      */
     public Store member(int host) {
-        processes.runUntil(() -> !cluster.isStarting(host), Timing.RECOVERY_LIMIT);
+        processes.runUntil(() -> !cluster.isStarting(host), SimulationTimeouts.RECOVERY_LIMIT);
         if (cluster.member(host) == null) {
             throw new IllegalStateException("host: no member runs on " + host + cluster);
         }

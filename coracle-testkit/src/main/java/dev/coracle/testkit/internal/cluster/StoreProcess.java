@@ -1,8 +1,8 @@
 package dev.coracle.testkit.internal.cluster;
 
 import dev.coracle.store.Store;
-import dev.coracle.testkit.internal.check.CallTracker;
-import dev.coracle.testkit.internal.store.UserProcess;
+import dev.coracle.testkit.internal.check.CallDeadlineChecker;
+import dev.coracle.testkit.internal.store.SimulatedClientProcess;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -11,14 +11,14 @@ import java.util.concurrent.CompletableFuture;
  * A simulated process that has opened a store. The process either runs a cluster member itself, or uses the store as a
  * remote client.
  */
-public final class StoreProcess implements UserProcess {
+public final class StoreProcess implements SimulatedClientProcess {
     private final SimProcess process;
     private final Store store;
-    private final CallTracker calls;
+    private final CallDeadlineChecker calls;
     private boolean answered;
     private boolean closed;
 
-    StoreProcess(SimProcess process, Store store, CallTracker calls) {
+    StoreProcess(SimProcess process, Store store, CallDeadlineChecker calls) {
         this.process = process;
         this.store = store;
         this.calls = calls;
@@ -83,7 +83,8 @@ public final class StoreProcess implements UserProcess {
 
     @Override
     public void expectEnd(String call, Duration limit, CompletableFuture<?> outcome) {
-        // The call measures its timeout on this process's clock, which may run slow. CallTracker allows for a clock
+        // The call measures its timeout on this process's clock, which may run slow. CallDeadlineChecker allows for a
+        // clock
         // that is 10% slow, but a store client's clock may be even slower. So allow another 10%.
         calls.watch(process, call, Duration.ofNanos(limit.toNanos() / 10 * 11), outcome);
     }

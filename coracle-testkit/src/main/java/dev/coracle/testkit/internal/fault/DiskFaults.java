@@ -2,33 +2,33 @@ package dev.coracle.testkit.internal.fault;
 
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Fault;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.world.Host;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.world.SimulatedMachine;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.IOException;
 import java.util.SplittableRandom;
 
 /** Makes a host's disk slow, hanging, full or failing. None of these faults loses data that was synced. */
 public final class DiskFaults {
-    private final Processes processes;
-    private final FaultTimer timer;
+    private final SimulationEnvironment processes;
+    private final FaultScheduler timer;
 
-    public DiskFaults(Processes processes, FaultTimer timer) {
+    public DiskFaults(SimulationEnvironment processes, FaultScheduler timer) {
         this.processes = processes;
         this.timer = timer;
     }
 
     /** Injects a disk fault into {@code host}. Returns true if the fault was injected, and false if it was skipped. */
     public boolean inject(Fault fault, int host, SplittableRandom random) {
-        Host machine = processes.host(host);
+        SimulatedMachine machine = processes.host(host);
         return switch (fault) {
             case SLOW_DISK -> {
-                machine.setSlowDisk(random.nextLong(Timing.ELECTION_NANOS));
+                machine.setSlowDisk(random.nextLong(SimulationTimeouts.ELECTION_NANOS));
                 timer.repairLater(random, () -> machine.setSlowDisk(0));
                 yield true;
             }
             case HANGING_DISK -> {
-                machine.hangDisk(FaultTimer.UNTIL_REPAIRED.toNanos());
+                machine.hangDisk(FaultScheduler.UNTIL_REPAIRED.toNanos());
                 timer.repairLater(random, () -> machine.hangDisk(0));
                 yield true;
             }

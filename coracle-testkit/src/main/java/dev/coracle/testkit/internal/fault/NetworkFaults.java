@@ -1,19 +1,19 @@
 package dev.coracle.testkit.internal.fault;
 
 import dev.coracle.testkit.Fault;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import dev.coracle.testkit.internal.world.SimulatedNetwork;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
 /** Injects faults into the simulated network: cut or slow links, reset connections, and lost or damaged frames. */
 public final class NetworkFaults {
-    private final Processes processes;
+    private final SimulationEnvironment processes;
     private final SimulatedNetwork network;
-    private final FaultTimer timer;
+    private final FaultScheduler timer;
 
-    public NetworkFaults(Processes processes, FaultTimer timer) {
+    public NetworkFaults(SimulationEnvironment processes, FaultScheduler timer) {
         this.processes = processes;
         this.network = processes.network();
         this.timer = timer;
@@ -51,7 +51,7 @@ public final class NetworkFaults {
             }
             case SLOW_LINK -> {
                 int other = random.nextInt(processes.hosts());
-                slowDown(host, other, random.nextLong(2 * Timing.ELECTION_NANOS));
+                slowDown(host, other, random.nextLong(2 * SimulationTimeouts.ELECTION_NANOS));
                 timer.repairLater(random, () -> slowDown(host, other, 0));
                 yield host != other;
             }
@@ -66,7 +66,7 @@ public final class NetworkFaults {
                 yield true;
             }
             case REPLAY -> {
-                network.replay(processes.address(host), Timing.ELECTION_NANOS);
+                network.replay(processes.address(host), SimulationTimeouts.ELECTION_NANOS);
                 yield true;
             }
             case STALE_NAME -> {
@@ -140,11 +140,12 @@ public final class NetworkFaults {
             return;
         }
         cutBoth(from, to);
-        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> {
+        timer.after(Duration.ofNanos(random.nextLong(SimulationTimeouts.ELECTION_NANOS)), () -> {
             mend(from, to);
             mend(to, from);
             timer.after(
-                    Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> flap(from, to, times - 1, random));
+                    Duration.ofNanos(random.nextLong(SimulationTimeouts.ELECTION_NANOS)),
+                    () -> flap(from, to, times - 1, random));
         });
     }
 
@@ -174,7 +175,7 @@ public final class NetworkFaults {
     /** Makes frames on all links arrive late and out of order. */
     private void slowDownAll(SplittableRandom random) {
         SimulatedNetwork.Conditions conditions = network.conditions();
-        conditions.maxDelayNanos = 500_000 + random.nextLong(Timing.ELECTION_NANOS / 2);
+        conditions.maxDelayNanos = 500_000 + random.nextLong(SimulationTimeouts.ELECTION_NANOS / 2);
         conditions.slow = random.nextInt(100);
     }
 
@@ -196,6 +197,7 @@ public final class NetworkFaults {
             reset(host, other);
         }
         timer.after(
-                Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> resets(host, times - 1, random));
+                Duration.ofNanos(random.nextLong(SimulationTimeouts.ELECTION_NANOS / 10)),
+                () -> resets(host, times - 1, random));
     }
 }

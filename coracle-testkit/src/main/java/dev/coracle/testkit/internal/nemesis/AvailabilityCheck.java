@@ -3,12 +3,12 @@ package dev.coracle.testkit.internal.nemesis;
 import dev.coracle.node.RaftNode;
 import dev.coracle.raft.ConfState;
 import dev.coracle.testkit.Invariant;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.HostedGroup;
-import dev.coracle.testkit.internal.cluster.Operator;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import dev.coracle.testkit.internal.fault.FaultTimer;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
+import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.fault.FaultScheduler;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class AvailabilityCheck {
      * They do so if the root group can elect a leader without the moved host.
      */
     private static final int ELECTION_TIMEOUTS_OF_PROBE =
-            (int) (Duration.ofSeconds(2).toNanos() / Timing.ELECTION_NANOS);
+            (int) (Duration.ofSeconds(2).toNanos() / SimulationTimeouts.ELECTION_NANOS);
 
     /**
      * The number of election timeouts after which an availability check gives up, without reporting a violation. Each
@@ -38,7 +38,7 @@ public final class AvailabilityCheck {
      */
     private static final int MAX_STEPS = 3 * ELECTION_TIMEOUTS;
 
-    private static final Duration ELECTION_TIMEOUT = Duration.ofNanos(Timing.ELECTION_NANOS);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofNanos(SimulationTimeouts.ELECTION_NANOS);
 
     /**
      * Sends a write through the member on a host. If the write succeeds, the callback {@code done} receives the write's
@@ -48,13 +48,13 @@ public final class AvailabilityCheck {
         void write(int host, LongConsumer done);
     }
 
-    private final RaftGroup<?, ?> cluster;
-    private final Processes processes;
-    private final Operator operator;
-    private final FaultTimer timer;
+    private final RaftGroupTracker<?, ?> cluster;
+    private final SimulationEnvironment processes;
+    private final SimulatedOperator operator;
+    private final FaultScheduler timer;
     private final Writer writer;
 
-    AvailabilityCheck(RaftGroup<?, ?> cluster, Operator operator, FaultTimer timer, Writer writer) {
+    AvailabilityCheck(RaftGroupTracker<?, ?> cluster, SimulatedOperator operator, FaultScheduler timer, Writer writer) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.operator = operator;
@@ -179,7 +179,7 @@ public final class AvailabilityCheck {
 
         private boolean hasOutdatedAddress() {
             return processes.hasMoved()
-                    && cluster instanceof HostedGroup<?, ?> group
+                    && cluster instanceof HostedGroupTracker<?, ?> group
                     && group.isAssigned()
                     && !group.knowEachOther(healthy);
         }

@@ -4,15 +4,15 @@ import dev.coracle.Raft;
 import dev.coracle.sim.SimDisk;
 import dev.coracle.testkit.Fault;
 import dev.coracle.testkit.Invariant;
-import dev.coracle.testkit.internal.application.DiskMachines;
-import dev.coracle.testkit.internal.base.MemberFiles;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Operator;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import dev.coracle.testkit.internal.fault.FaultTimer;
-import dev.coracle.testkit.internal.world.Host;
-import dev.coracle.testkit.internal.world.Processes;
-import dev.coracle.testkit.internal.world.SnapshotReception;
+import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.fault.FaultScheduler;
+import dev.coracle.testkit.internal.world.SimulatedMachine;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
+import dev.coracle.testkit.internal.world.SnapshotReceiverLimits;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -29,21 +29,21 @@ public final class CheckpointFaults {
     /** Roughly the number of disk operations that a member needs to take or receive a checkpoint. */
     private static final int OPERATIONS = 50;
 
-    private final RaftGroup<?, ?> cluster;
-    private final Processes processes;
-    private final DiskMachines machines;
-    private final Operator operator;
+    private final RaftGroupTracker<?, ?> cluster;
+    private final SimulationEnvironment processes;
+    private final DiskStateMachineFactory machines;
+    private final SimulatedOperator operator;
     private final DataLossFaults dataLoss;
-    private final ExtraClients extraClients;
-    private final FaultTimer timer;
+    private final ExtraRequestSender extraClients;
+    private final FaultScheduler timer;
 
     CheckpointFaults(
-            RaftGroup<?, ?> cluster,
-            DiskMachines machines,
-            Operator operator,
+            RaftGroupTracker<?, ?> cluster,
+            DiskStateMachineFactory machines,
+            SimulatedOperator operator,
             DataLossFaults dataLoss,
-            ExtraClients extraClients,
-            FaultTimer timer) {
+            ExtraRequestSender extraClients,
+            FaultScheduler timer) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.machines = machines;
@@ -69,7 +69,7 @@ public final class CheckpointFaults {
         if (!processes.isUp(host)) {
             return false;
         }
-        Host machine = processes.host(host);
+        SimulatedMachine machine = processes.host(host);
         SimDisk disk = machine.disk();
         int operation = random.nextInt(OPERATIONS);
         switch (fault) {
@@ -127,7 +127,7 @@ public final class CheckpointFaults {
             }
             case NEW_LEADER_IN_TRANSFER -> {
                 int receiver = host == cluster.leader() ? (host + 1) % processes.hosts() : host;
-                SnapshotReception reception = processes.host(receiver).reception();
+                SnapshotReceiverLimits reception = processes.host(receiver).reception();
                 reception.aimAt(cluster.groupId(), () -> cluster.directory(receiver));
                 reception.limitRoom(
                         text -> processes.violated(Invariant.ROOM_SUFFICES, "host " + receiver + ": " + text));
@@ -202,7 +202,7 @@ public final class CheckpointFaults {
         }
         processes.isolate(host);
         extraClients.ask(leader, 30, random);
-        Duration half = Duration.ofNanos(Timing.ELECTION_NANOS / 2);
+        Duration half = Duration.ofNanos(SimulationTimeouts.ELECTION_NANOS / 2);
         timer.unlessEnded(half, () -> snapshot(leader));
         timer.unlessEnded(half.multipliedBy(3), () -> {
             atReturn.run();
@@ -215,7 +215,7 @@ public final class CheckpointFaults {
      * before disk operation number {@code operation}, where the next access to a checkpoint file is number 0.
      */
     private void atOperation(int host, int operation, Runnable action) {
-        Path checkpoints = MemberFiles.checkpoints(cluster.directory(host));
+        Path checkpoints = MemberFilePaths.checkpoints(cluster.directory(host));
         int[] count = {0};
         processes.host(host).disk().setFault((SimDisk.Operation kind, Path path) -> {
             if ((count[0] > 0 || path.startsWith(checkpoints)) && count[0]++ == operation) {
@@ -229,6 +229,7 @@ public final class CheckpointFaults {
     }
 
     private void within(int electionTimeouts, SplittableRandom random, Runnable action) {
-        timer.unlessEnded(Duration.ofNanos(random.nextLong(electionTimeouts * Timing.ELECTION_NANOS)), action);
+        timer.unlessEnded(
+                Duration.ofNanos(random.nextLong(electionTimeouts * SimulationTimeouts.ELECTION_NANOS)), action);
     }
 }

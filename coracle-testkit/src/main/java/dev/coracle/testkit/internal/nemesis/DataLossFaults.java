@@ -2,13 +2,13 @@ package dev.coracle.testkit.internal.nemesis;
 
 import dev.coracle.node.Disk;
 import dev.coracle.sim.SimDisk;
-import dev.coracle.testkit.internal.application.Tables;
-import dev.coracle.testkit.internal.base.MemberFiles;
+import dev.coracle.testkit.internal.application.SimulatedLsmStorage;
+import dev.coracle.testkit.internal.base.MemberFilePaths;
 import dev.coracle.testkit.internal.check.WalReader;
-import dev.coracle.testkit.internal.cluster.Deployment;
-import dev.coracle.testkit.internal.cluster.Operator;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
+import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Injects the faults that destroy or damage a member's stored data. Before a fault that can lose committed entries,
- * this class asks the simulated {@link Operator} whether the cluster can survive losing one member's data.
+ * this class asks the simulated {@link SimulatedOperator} whether the cluster can survive losing one member's data.
  */
 public final class DataLossFaults {
     private static final int MAX_POLLS = 100;
 
-    private final Deployment<?, ?> cluster;
-    private final Processes processes;
-    private final Operator operator;
+    private final SimulatedDeployment<?, ?> cluster;
+    private final SimulationEnvironment processes;
+    private final SimulatedOperator operator;
 
-    public DataLossFaults(Deployment<?, ?> cluster, Operator operator) {
+    public DataLossFaults(SimulatedDeployment<?, ?> cluster, SimulatedOperator operator) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.operator = operator;
@@ -78,7 +78,7 @@ public final class DataLossFaults {
     }
 
     /** Flips a bit in a member's newest snapshot file. In half of the cases, the member is killed first. */
-    boolean rotSnapshot(RaftGroup<?, ?> group, int host, SplittableRandom random) {
+    boolean rotSnapshot(RaftGroupTracker<?, ?> group, int host, SplittableRandom random) {
         if (!reserveForDamage(host)) {
             return false;
         }
@@ -89,7 +89,7 @@ public final class DataLossFaults {
         // The log that a host's groups share calls its snapshots "summaries". If the fault targets the root group of a
         // stopped host, damage such a summary file instead of a snapshot file.
         boolean summary = !cluster.hostedGroups().isEmpty() && group.equals(cluster) && !processes.isUp(host);
-        Path directory = summary ? MemberFiles.SUMMARIES : MemberFiles.snapshots(group.directory(host));
+        Path directory = summary ? MemberFilePaths.SUMMARIES : MemberFilePaths.snapshots(group.directory(host));
         List<String> snapshots = new ArrayList<>(disk.durableNames(directory));
         snapshots.removeIf(name -> !name.endsWith(".snap"));
         boolean rotten = false;
@@ -106,9 +106,9 @@ public final class DataLossFaults {
      * Damages one file of a member's checkpoint: deletes the file if {@code removes} is true, and otherwise flips a bit
      * in it. Call this only after {@link #reserveForDamage} has returned true for the host.
      */
-    void damageCheckpoint(RaftGroup<?, ?> group, int host, boolean removes, SplittableRandom random) {
+    void damageCheckpoint(RaftGroupTracker<?, ?> group, int host, boolean removes, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
-        Path path = anyCheckpointFile(disk, MemberFiles.checkpoints(group.directory(host)), random);
+        Path path = anyCheckpointFile(disk, MemberFilePaths.checkpoints(group.directory(host)), random);
         damageFile(group, host, path, removes, random);
     }
 
@@ -116,7 +116,7 @@ public final class DataLossFaults {
      * Damages one of the {@code .entries} files in which a replica on a multi-group host stores its committed log
      * entries.
      */
-    boolean damageEntries(RaftGroup<?, ?> group, int host, SplittableRandom random) {
+    boolean damageEntries(RaftGroupTracker<?, ?> group, int host, SplittableRandom random) {
         Path directory = group.directory(host);
         List<String> names = new ArrayList<>(processes.host(host).disk().durableNames(directory));
         names.removeIf(name -> !name.endsWith(".entries"));
@@ -128,7 +128,8 @@ public final class DataLossFaults {
         return true;
     }
 
-    private void damageFile(RaftGroup<?, ?> group, int host, Path path, boolean removes, SplittableRandom random) {
+    private void damageFile(
+            RaftGroupTracker<?, ?> group, int host, Path path, boolean removes, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
         int size = size(disk, path);
         boolean found = size > 0 && group.runningId(host) != 0 && exists(disk.process(), path);
@@ -142,13 +143,14 @@ public final class DataLossFaults {
      * Picks one file of a member's checkpoint, and makes every read of that file fail. Later checkpoints may contain
      * hard links to the same file. Reads through those links fail too.
      */
-    void failCheckpointReads(RaftGroup<?, ?> group, int host, SplittableRandom random) {
+    void failCheckpointReads(RaftGroupTracker<?, ?> group, int host, SplittableRandom random) {
         SimDisk disk = processes.host(host).disk();
-        Path checkpoints = MemberFiles.checkpoints(group.directory(host));
+        Path checkpoints = MemberFilePaths.checkpoints(group.directory(host));
         Path file = anyCheckpointFile(disk, checkpoints, random);
         disk.setFault((operation, path) -> {
             boolean same = path.equals(file)
-                    || (path.startsWith(checkpoints) && path.endsWith(Tables.TABLES + "/" + file.getFileName()));
+                    || (path.startsWith(checkpoints)
+                            && path.endsWith(SimulatedLsmStorage.TABLES + "/" + file.getFileName()));
             if (same && operation == SimDisk.Operation.READ) {
                 throw new IOException("Input/output error");
             }
@@ -194,7 +196,7 @@ public final class DataLossFaults {
         return true;
     }
 
-    private void recordDamage(RaftGroup<?, ?> group, int host, boolean rotten) {
+    private void recordDamage(RaftGroupTracker<?, ?> group, int host, boolean rotten) {
         if (rotten) {
             processes.note("the disk of host " + host + " is damaged");
             group.setDamaged(host, true);

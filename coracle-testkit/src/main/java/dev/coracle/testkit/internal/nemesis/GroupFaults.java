@@ -3,13 +3,13 @@ package dev.coracle.testkit.internal.nemesis;
 import dev.coracle.Raft;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Fault;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.HostedGroup;
-import dev.coracle.testkit.internal.cluster.Operator;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
+import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.fault.FaultScheduler;
 import dev.coracle.testkit.internal.fault.NetworkFaults;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
@@ -26,29 +26,29 @@ public final class GroupFaults {
 
     private static final int MAX_CROWDS = 3;
 
-    private final RaftGroup<?, ?> group;
-    private final Processes processes;
+    private final RaftGroupTracker<?, ?> group;
+    private final SimulationEnvironment processes;
 
     /** The group that receives the requests of {@link #clients}. It may differ from the faults' target. */
-    private final RaftGroup<?, ?> served;
+    private final RaftGroupTracker<?, ?> served;
 
-    private final ExtraClients clients;
-    private final Operator operator;
-    private final MemberFaults members;
+    private final ExtraRequestSender clients;
+    private final SimulatedOperator operator;
+    private final MembershipFaults members;
     private final DataLossFaults dataLoss;
-    private final FaultTimer timer;
+    private final FaultScheduler timer;
     private final LeaderFaults leaders;
     private final AvailabilityCheck availability;
     private final @Nullable CheckpointFaults checkpoints;
 
     GroupFaults(
-            RaftGroup<?, ?> group,
-            Target target,
-            Operator operator,
-            MemberFaults members,
+            RaftGroupTracker<?, ?> group,
+            FaultInjectionTarget target,
+            SimulatedOperator operator,
+            MembershipFaults members,
             NetworkFaults network,
             DataLossFaults dataLoss,
-            FaultTimer timer) {
+            FaultScheduler timer) {
         this.group = group;
         this.processes = group.processes();
         this.served = target.group();
@@ -64,11 +64,11 @@ public final class GroupFaults {
                 .orElse(null);
     }
 
-    RaftGroup<?, ?> group() {
+    RaftGroupTracker<?, ?> group() {
         return group;
     }
 
-    ExtraClients clients() {
+    ExtraRequestSender clients() {
         return clients;
     }
 
@@ -143,14 +143,14 @@ public final class GroupFaults {
      * still commit a write, and then ends the hang. Returns false if the fault was skipped.
      */
     boolean hangEverywhere(GroupFaults other, int host, SplittableRandom random) {
-        if (!(group instanceof HostedGroup<?, ?> hosted) || other.served.equals(group)) {
+        if (!(group instanceof HostedGroupTracker<?, ?> hosted) || other.served.equals(group)) {
             return false;
         }
         stall(hosted.name());
         timer.hold();
         clients.ask(host, 8, random);
         processes.after(
-                Duration.ofNanos(random.nextLong(5 * Timing.ELECTION_NANOS)),
+                Duration.ofNanos(random.nextLong(5 * SimulationTimeouts.ELECTION_NANOS)),
                 () -> other.availability.check(host, random, () -> stall(null)));
         return true;
     }
@@ -164,10 +164,11 @@ public final class GroupFaults {
     private boolean closeReplica(int host) {
         Raft<?, ?, ?> raft = group.member(host);
         if (raft != null) {
-            var unused = group.calls().block(processes.process(host), "Raft.close/0", Timing.RECOVERY_LIMIT, () -> {
-                raft.close();
-                return true;
-            });
+            var unused = group.calls()
+                    .block(processes.process(host), "Raft.close/0", SimulationTimeouts.RECOVERY_LIMIT, () -> {
+                        raft.close();
+                        return true;
+                    });
         }
         return raft != null;
     }

@@ -1,12 +1,12 @@
 package dev.coracle.testkit.internal.nemesis;
 
 import dev.coracle.Raft;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.Operator;
-import dev.coracle.testkit.internal.cluster.RaftGroup;
-import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.fault.FaultScheduler;
 import dev.coracle.testkit.internal.fault.NetworkFaults;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.SplittableRandom;
 
@@ -19,22 +19,22 @@ final class LeaderFaults {
     /** The maximum number of times that a run repeats each kind of test for stale reads from a former leader. */
     static final int MAX_PROBES = 12;
 
-    private final RaftGroup<?, ?> cluster;
-    private final Processes processes;
-    private final Operator operator;
-    private final MemberFaults members;
+    private final RaftGroupTracker<?, ?> cluster;
+    private final SimulationEnvironment processes;
+    private final SimulatedOperator operator;
+    private final MembershipFaults members;
     private final NetworkFaults network;
-    private final ExtraClients extraClients;
-    private final FaultTimer timer;
+    private final ExtraRequestSender extraClients;
+    private final FaultScheduler timer;
     private int probes;
 
     LeaderFaults(
-            RaftGroup<?, ?> cluster,
-            Operator operator,
-            MemberFaults members,
+            RaftGroupTracker<?, ?> cluster,
+            SimulatedOperator operator,
+            MembershipFaults members,
             NetworkFaults network,
-            ExtraClients extraClients,
-            FaultTimer timer) {
+            ExtraRequestSender extraClients,
+            FaultScheduler timer) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.operator = operator;
@@ -53,16 +53,16 @@ final class LeaderFaults {
         if (leads) {
             extraClients.readAll(host);
         }
-        timer.after(Timing.TICK, () -> {
+        timer.after(SimulationTimeouts.TICK, () -> {
             if (timer.hasEnded()) {
                 return;
             }
-            processes.pause(host, FaultTimer.UNTIL_REPAIRED);
-            timer.after(Duration.ofNanos(random.nextLong(5 * Timing.ELECTION_NANOS)), () -> {
+            processes.pause(host, FaultScheduler.UNTIL_REPAIRED);
+            timer.after(Duration.ofNanos(random.nextLong(5 * SimulationTimeouts.ELECTION_NANOS)), () -> {
                 if (leads) {
                     probeOldLeader(host, 1, random);
                 }
-                processes.pause(host, Duration.ofNanos(Timing.ELECTION_NANOS / 4));
+                processes.pause(host, Duration.ofNanos(SimulationTimeouts.ELECTION_NANOS / 4));
             });
         });
     }
@@ -76,7 +76,7 @@ final class LeaderFaults {
         SplittableRandom probeRandom = random.split();
         timer.after(Duration.ofNanos(probeRandom.nextLong(nanos)), () -> {
             askLeader(1 + probeRandom.nextInt(3), probeRandom);
-            timer.after(Duration.ofNanos(probeRandom.nextLong(Timing.ELECTION_NANOS / 5)), () -> {
+            timer.after(Duration.ofNanos(probeRandom.nextLong(SimulationTimeouts.ELECTION_NANOS / 5)), () -> {
                 if (!timer.hasEnded()) {
                     extraClients.ask(old, 1, probeRandom);
                     extraClients.readAll(old);
@@ -92,7 +92,7 @@ final class LeaderFaults {
     void maybeProbe(int old, SplittableRandom random) {
         if (probes < MAX_PROBES && random.nextInt(3) > 0) {
             probes++;
-            probeOldLeader(old, 4 * Timing.ELECTION_NANOS, random);
+            probeOldLeader(old, 4 * SimulationTimeouts.ELECTION_NANOS, random);
         }
     }
 
@@ -111,23 +111,23 @@ final class LeaderFaults {
     void crashLoop(int host, int times, SplittableRandom random) {
         processes.kill(host);
         operator.start(host);
-        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS)), () -> {
+        timer.after(Duration.ofNanos(random.nextLong(SimulationTimeouts.ELECTION_NANOS)), () -> {
             if (timer.hasEnded() || cluster.runningId(host) == 0) {
                 return;
             }
             if (times > 1) {
                 extraClients.readAll(host);
                 timer.after(
-                        Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 5)),
+                        Duration.ofNanos(random.nextLong(SimulationTimeouts.ELECTION_NANOS / 5)),
                         () -> processes.ifUp(host, () -> crashLoop(host, times - 1, random)));
                 return;
             }
             processes.isolate(host);
-            timer.after(Duration.ofNanos(random.nextLong(2 * Timing.ELECTION_NANOS)), processes::mend);
+            timer.after(Duration.ofNanos(random.nextLong(2 * SimulationTimeouts.ELECTION_NANOS)), processes::mend);
             askLeader(3, random);
-            timer.after(Duration.ofNanos(Timing.ELECTION_NANOS / 20), () -> {
+            timer.after(Duration.ofNanos(SimulationTimeouts.ELECTION_NANOS / 20), () -> {
                 if (!timer.hasEnded()) {
-                    processes.network().replay(processes.address(host), Timing.ELECTION_NANOS / 4);
+                    processes.network().replay(processes.address(host), SimulationTimeouts.ELECTION_NANOS / 4);
                     extraClients.readAll(host);
                 }
             });
@@ -141,7 +141,8 @@ final class LeaderFaults {
     void leaveBehind(int leader, SplittableRandom random) {
         network.deafen(leader);
         extraClients.ask(leader, 5, random);
-        Duration third = Duration.ofNanos(Timing.ELECTION_NANOS + random.nextLong(Timing.ELECTION_NANOS));
+        Duration third = Duration.ofNanos(
+                SimulationTimeouts.ELECTION_NANOS + random.nextLong(SimulationTimeouts.ELECTION_NANOS));
         timer.after(third.multipliedBy(2), () -> askLeader(30, random));
         timer.after(third.multipliedBy(3), () -> {
             int other = cluster.leader();
@@ -158,15 +159,16 @@ final class LeaderFaults {
      */
     void transferAndDeafen(int leader, SplittableRandom random) {
         extraClients.readAll(leader);
-        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> {
+        timer.after(Duration.ofNanos(random.nextLong(SimulationTimeouts.ELECTION_NANOS / 10)), () -> {
             if (!timer.hasEnded() && members.transfer(cluster, leader, random)) {
                 cluster.setAtHandover(() -> {
                     if (timer.hasEnded() || timer.isHeld()) {
                         return;
                     }
                     network.deafen(leader);
-                    timer.after(Duration.ofNanos(random.nextLong(2 * Timing.ELECTION_NANOS)), processes::mend);
-                    probeOldLeader(leader, Timing.ELECTION_NANOS / 5, random);
+                    timer.after(
+                            Duration.ofNanos(random.nextLong(2 * SimulationTimeouts.ELECTION_NANOS)), processes::mend);
+                    probeOldLeader(leader, SimulationTimeouts.ELECTION_NANOS / 5, random);
                 });
             }
         });
@@ -179,13 +181,13 @@ final class LeaderFaults {
      */
     void refuseConnections(int leader, SplittableRandom random) {
         extraClients.readAll(leader);
-        timer.after(Duration.ofNanos(random.nextLong(Timing.ELECTION_NANOS / 10)), () -> {
+        timer.after(Duration.ofNanos(random.nextLong(SimulationTimeouts.ELECTION_NANOS / 10)), () -> {
             if (!timer.hasEnded() && !timer.isHeld()) {
                 network.refuseConnections(leader, random);
-                timer.after(Duration.ofNanos(random.nextLong(2 * Timing.ELECTION_NANOS)), processes::mend);
+                timer.after(Duration.ofNanos(random.nextLong(2 * SimulationTimeouts.ELECTION_NANOS)), processes::mend);
                 timer.after(
-                        Duration.ofNanos(Timing.ELECTION_NANOS / 10),
-                        () -> probeOldLeader(leader, Timing.ELECTION_NANOS / 5, random));
+                        Duration.ofNanos(SimulationTimeouts.ELECTION_NANOS / 10),
+                        () -> probeOldLeader(leader, SimulationTimeouts.ELECTION_NANOS / 5, random));
             }
         });
     }

@@ -1,14 +1,14 @@
 package dev.coracle.testkit.internal.nemesis;
 
 import dev.coracle.testkit.Fault;
-import dev.coracle.testkit.internal.base.Plan;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.StatefulSet;
+import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.SimulatedStatefulSet;
 import dev.coracle.testkit.internal.fault.DiskFaults;
-import dev.coracle.testkit.internal.fault.FaultTimer;
+import dev.coracle.testkit.internal.fault.FaultScheduler;
 import dev.coracle.testkit.internal.fault.NetworkFaults;
 import dev.coracle.testkit.internal.fault.ProcessFaults;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.BitSet;
 import java.util.EnumMap;
@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Injects random faults into the pods of a {@link StatefulSet}, starting before the cluster is formed. Bootstrapping
+ * Injects random faults into the pods of a {@link SimulatedStatefulSet}, starting before the cluster is formed. Bootstrapping
  * the cluster and replacing a member take very little time, so randomly timed faults would rarely hit them. Each change
  * of a pod's volume is therefore followed by a burst of faults.
  */
@@ -32,12 +32,12 @@ public final class PodFaults {
     private static final Set<Fault> OTHERS =
             EnumSet.of(Fault.PAUSE, Fault.ISOLATE, Fault.PARTITION, Fault.EMPTY_DISK, Fault.REMOVE);
 
-    private final StatefulSet pods;
-    private final Processes processes;
+    private final SimulatedStatefulSet pods;
+    private final SimulationEnvironment processes;
     private final SplittableRandom random;
-    private final Plan plan;
+    private final FaultAndOperationFilter plan;
     private final boolean reckless;
-    private final FaultTimer timer;
+    private final FaultScheduler timer;
     private final NetworkFaults network;
     private final ProcessFaults processFaults;
     private final DiskFaults diskFaults;
@@ -52,18 +52,18 @@ public final class PodFaults {
      * @param reckless whether more volumes may be lost than the cluster can survive
      */
     public PodFaults(
-            StatefulSet pods,
-            Processes processes,
+            SimulatedStatefulSet pods,
+            SimulationEnvironment processes,
             SplittableRandom random,
             Set<Fault> allowed,
-            Plan plan,
+            FaultAndOperationFilter plan,
             boolean reckless) {
         this.pods = pods;
         this.processes = processes;
         this.random = random;
         this.plan = plan;
         this.reckless = reckless;
-        timer = new FaultTimer(processes);
+        timer = new FaultScheduler(processes);
         network = new NetworkFaults(processes, timer);
         processFaults = new ProcessFaults(processes, timer, true);
         diskFaults = new DiskFaults(processes, timer);
@@ -80,7 +80,7 @@ public final class PodFaults {
         if (!faults.isEmpty()) {
             pods.setAtNewMember(() -> {
                 for (int i = random.nextInt(3); i > 0; i--) {
-                    injectWithin(Timing.ELECTION_NANOS << random.nextInt(3), () -> {});
+                    injectWithin(SimulationTimeouts.ELECTION_NANOS << random.nextInt(3), () -> {});
                 }
             });
             injectForEver();
@@ -88,7 +88,7 @@ public final class PodFaults {
     }
 
     private void injectForEver() {
-        injectWithin(25 * Timing.ELECTION_NANOS, this::injectForEver);
+        injectWithin(25 * SimulationTimeouts.ELECTION_NANOS, this::injectForEver);
     }
 
     private void injectWithin(long nanos, Runnable next) {
@@ -120,7 +120,7 @@ public final class PodFaults {
             case REMOVE -> {
                 return !reckless && pods.remove(host);
             }
-            case PAUSE -> processes.pause(host, Duration.ofNanos(own.nextLong(20 * Timing.ELECTION_NANOS)));
+            case PAUSE -> processes.pause(host, Duration.ofNanos(own.nextLong(20 * SimulationTimeouts.ELECTION_NANOS)));
             case ISOLATE, PARTITION -> {
                 if (fault == Fault.ISOLATE) {
                     processes.isolate(host);
@@ -129,7 +129,7 @@ public final class PodFaults {
                 }
                 // Let this partition last longer than usual. It should sometimes outlast the time for which new pods
                 // wait before they bootstrap a cluster.
-                timer.after(Duration.ofNanos(own.nextLong(80 * Timing.ELECTION_NANOS)), processes::mend);
+                timer.after(Duration.ofNanos(own.nextLong(80 * SimulationTimeouts.ELECTION_NANOS)), processes::mend);
             }
             default -> {
                 if (OF_PROCESSES.contains(fault)) {

@@ -7,7 +7,12 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /** The operations that create, delete and move groups. Each operation returns whether it was performed. */
-record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, Business business) {
+record GroupOperations(
+        HostInfrastructure site,
+        ClusterHostManager fleet,
+        GroupReservations groups,
+        ConditionPoller waiting,
+        ApplicationUnderTest business) {
     /** Creates a tenant group. If all tenant names are in use, deletes a tenant first. */
     boolean create(SplittableRandom random) {
         if (business.tenants().isEmpty()) {
@@ -16,7 +21,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         List<String> free = business.tenants().stream()
                 .filter(name -> !groups.existing().contains(name))
                 .toList();
-        String name = Groups.any(free.isEmpty() ? business.tenants() : free, random);
+        String name = GroupReservations.any(free.isEmpty() ? business.tenants() : free, random);
         return groups.with(List.of(name), () -> {
             delete(name, random);
             create(name, business.type(), List.of(name));
@@ -26,7 +31,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
     }
 
     private void create(String name, String type, List<String> parts) {
-        parts.forEach(part -> business.reports().beforeChange(part, new Change.Creation()));
+        parts.forEach(part -> business.reports().beforeChange(part, new GroupLifecycleChange.Creation()));
         waiting.call("create " + name, () -> fleet.client().create(name, type));
         parts.forEach(business.reports()::afterChange);
     }
@@ -38,7 +43,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
         if (created.isEmpty() && business.tenants().isEmpty()) {
             return false;
         }
-        String name = Groups.any(created.isEmpty() ? business.tenants() : created, random);
+        String name = GroupReservations.any(created.isEmpty() ? business.tenants() : created, random);
         return groups.with(List.of(name), () -> delete(name, random));
     }
 
@@ -61,7 +66,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
      * the tenant refuses and returns, and then deletes the tenant.
      */
     private void deleteAfterReturn(String tenant, SplittableRandom random) {
-        String sender = Groups.any(business.declaredGroups(), random);
+        String sender = GroupReservations.any(business.declaredGroups(), random);
         long clusterId = fleet.clusterIdOf(tenant);
         site.setReceiptsLost(clusterId, true);
         waiting.attempt(
@@ -101,7 +106,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
             business.setOutage(parts.get(0), true);
             waiting.pause(10);
         }
-        parts.forEach(part -> business.reports().beforeChange(part, new Change.Deletion()));
+        parts.forEach(part -> business.reports().beforeChange(part, new GroupLifecycleChange.Deletion()));
         DeletionReport report = waiting.call(
                 "delete " + name,
                 () -> random.nextBoolean()
@@ -123,7 +128,7 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
 
     boolean move(SplittableRandom random) {
         PlacementStatus placement = placement();
-        PlacementStatus.Group group = Groups.any(placement.groups(), random);
+        PlacementStatus.Group group = GroupReservations.any(placement.groups(), random);
         List<Long> others = placement.hosts().stream()
                 .map(PlacementStatus.Host::id)
                 .filter(id -> !group.hosts().contains(id))
@@ -132,7 +137,10 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
                 && waiting.attempt(
                         "move " + group,
                         () -> fleet.client()
-                                .move(group.name(), Groups.any(group.hosts(), random), Groups.any(others, random)));
+                                .move(
+                                        group.name(),
+                                        GroupReservations.any(group.hosts(), random),
+                                        GroupReservations.any(others, random)));
         if (began && random.nextInt(4) == 0) {
             waiting.attempt("cancel-move " + group.name(), () -> fleet.client().cancelMove(group.name()));
         }
@@ -140,16 +148,17 @@ record GroupOperations(Site site, Fleet fleet, Groups groups, Waiting waiting, B
     }
 
     boolean transfer(SplittableRandom random) {
-        PlacementStatus.Group group = Groups.any(placement().groups(), random);
+        PlacementStatus.Group group = GroupReservations.any(placement().groups(), random);
         return waiting.attempt(
                 "transfer " + group,
-                () -> fleet.client().transferLeadership(group.name(), Groups.any(group.hosts(), random)));
+                () -> fleet.client().transferLeadership(group.name(), GroupReservations.any(group.hosts(), random)));
     }
 
     boolean snapshot(SplittableRandom random) {
-        PlacementStatus.Group group = Groups.any(placement().groups(), random);
+        PlacementStatus.Group group = GroupReservations.any(placement().groups(), random);
         return waiting.attempt(
-                "snapshot " + group, () -> fleet.client().snapshot(group.name(), Groups.any(group.hosts(), random)));
+                "snapshot " + group,
+                () -> fleet.client().snapshot(group.name(), GroupReservations.any(group.hosts(), random)));
     }
 
     boolean balance() {

@@ -4,10 +4,10 @@ import dev.coracle.HostClient;
 import dev.coracle.RaftHost;
 import dev.coracle.node.RaftNode;
 import dev.coracle.testkit.Invariant;
-import dev.coracle.testkit.internal.application.Application;
-import dev.coracle.testkit.internal.check.CallTracker;
-import dev.coracle.testkit.internal.cluster.HostCluster;
-import dev.coracle.testkit.internal.cluster.HostedGroup;
+import dev.coracle.testkit.internal.application.SimulatedApplication;
+import dev.coracle.testkit.internal.check.CallDeadlineChecker;
+import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
+import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
 import dev.coracle.testkit.internal.world.SimProcess;
 import java.io.ByteArrayOutputStream;
@@ -23,19 +23,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes the administrative API calls that concern one hosted group, and checks the result of each. */
 final class GroupAdministrator {
-    private final HostCluster cluster;
-    private final CallTracker calls;
+    private final MultiGroupCluster cluster;
+    private final CallDeadlineChecker calls;
     private final RemoteClient<HostClient> remote;
 
     /** A function that returns, for a group, the highest log index of any command that was acknowledged to a client. */
-    private final ToLongFunction<HostedGroup<?, ?>> acknowledged;
+    private final ToLongFunction<HostedGroupTracker<?, ?>> acknowledged;
 
     private final SplittableRandom random;
 
     GroupAdministrator(
-            HostCluster cluster,
+            MultiGroupCluster cluster,
             RemoteClient<HostClient> remote,
-            ToLongFunction<HostedGroup<?, ?>> acknowledged,
+            ToLongFunction<HostedGroupTracker<?, ?>> acknowledged,
             SplittableRandom random) {
         this.cluster = cluster;
         this.calls = cluster.calls();
@@ -45,7 +45,7 @@ final class GroupAdministrator {
     }
 
     /** Makes a random administrative call for a group's replica on a running host. */
-    void act(HostedGroup<?, ?> group, int host) {
+    void act(HostedGroupTracker<?, ?> group, int host) {
         HostClient client = remote.get();
         String name = group.name();
         long id = cluster.id(host);
@@ -55,7 +55,7 @@ final class GroupAdministrator {
                 SimProcess process = cluster.processes().process(host);
                 long applied = node == null ? 0 : node.view().applied();
                 check(
-                        make("snapshot/2", Inspections.SAVE_TIMEOUT, () -> client.snapshot(name, id)),
+                        make("snapshot/2", InspectionApiChecker.SAVE_TIMEOUT, () -> client.snapshot(name, id)),
                         Invariant.BACKUP_COMPLETE,
                         // The snapshot must cover the applied index, unless the replica has restarted. A restarted
                         // replica may have forgotten its latest commit index.
@@ -76,19 +76,21 @@ final class GroupAdministrator {
             }
             case 2 -> {
                 var unused = make(
-                        "transferLeadership/2", Inspections.REPORT_TIMEOUT, () -> client.transferLeadership(name, id));
+                        "transferLeadership/2",
+                        InspectionApiChecker.REPORT_TIMEOUT,
+                        () -> client.transferLeadership(name, id));
             }
             default -> {
                 // Restart only a running replica here. The simulated operator restarts the stopped ones.
                 if (group.member(host) != null) {
-                    var unused = make("restart/2", Inspections.SAVE_TIMEOUT, () -> client.restart(name, id));
+                    var unused = make("restart/2", InspectionApiChecker.SAVE_TIMEOUT, () -> client.restart(name, id));
                 }
             }
         }
     }
 
     /** Backs up a group, either in the single-group format or as a host backup that contains only this group. */
-    void backUp(HostedGroup<?, ?> group, int host) {
+    void backUp(HostedGroupTracker<?, ?> group, int host) {
         HostClient client = remote.get();
         RaftHost local = Objects.requireNonNull(cluster.host(host));
         // A group that has never had an election may not exist yet. In that case use only backupGroup, because both
@@ -98,14 +100,14 @@ final class GroupAdministrator {
                 .get(way);
         SimProcess process = way == 2 ? cluster.processes().process(host) : remote.process();
         long before = acknowledged.applyAsLong(group);
-        CompletableFuture<Long> last = calls.block(process, call, Inspections.SAVE_TIMEOUT, () -> {
+        CompletableFuture<Long> last = calls.block(process, call, InspectionApiChecker.SAVE_TIMEOUT, () -> {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             switch (way) {
                 case 0 -> client.backupGroup(group.name(), out);
                 case 1 -> client.backup(List.of(group.name()), out);
                 default -> local.backup(List.of(group.name()), out);
             }
-            return Application.lastIndexIn(out.toByteArray());
+            return SimulatedApplication.lastIndexIn(out.toByteArray());
         });
         check(
                 last,

@@ -8,12 +8,12 @@ import dev.coracle.RaftStatus;
 import dev.coracle.StopCheck;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
-import dev.coracle.testkit.internal.base.Timing;
-import dev.coracle.testkit.internal.cluster.HostCluster;
-import dev.coracle.testkit.internal.cluster.HostedGroup;
-import dev.coracle.testkit.internal.cluster.Operator;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.HostedGroupTracker;
+import dev.coracle.testkit.internal.cluster.MultiGroupCluster;
 import dev.coracle.testkit.internal.cluster.RemoteClient;
-import dev.coracle.testkit.internal.world.Processes;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -27,16 +27,16 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Restarts hosts or replaces their volumes one at a time, following the documented procedure. Unlike the
- * {@link Operator}, this class decides only from what a real operator can see: readiness, reports and {@code canStop}.
+ * {@link SimulatedOperator}, this class decides only from what a real operator can see: readiness, reports and {@code canStop}.
  * The simulation's internal state is used only to check each decision.
  */
 final class RollingMaintenance {
     private static final Duration PAUSE = Duration.ofMillis(100);
     private static final int MAX_HOSTS = 3;
 
-    private final HostCluster cluster;
-    private final Processes processes;
-    private final Operator operator;
+    private final MultiGroupCluster cluster;
+    private final SimulationEnvironment processes;
+    private final SimulatedOperator operator;
     private final RemoteClient<HostClient> remote;
     private final SplittableRandom random;
 
@@ -44,13 +44,16 @@ final class RollingMaintenance {
      * The groups that must keep a working majority throughout the maintenance. Each is mapped to the commit index that
      * it had when the maintenance began.
      */
-    private final Map<HostedGroup<?, ?>, Long> working = new LinkedHashMap<>();
+    private final Map<HostedGroupTracker<?, ?>, Long> working = new LinkedHashMap<>();
 
     /** The hosts that have been stopped. */
     private final List<Integer> maintained = new ArrayList<>();
 
     RollingMaintenance(
-            HostCluster cluster, Operator operator, RemoteClient<HostClient> remote, SplittableRandom random) {
+            MultiGroupCluster cluster,
+            SimulatedOperator operator,
+            RemoteClient<HostClient> remote,
+            SplittableRandom random) {
         this.cluster = cluster;
         this.processes = cluster.processes();
         this.operator = operator;
@@ -69,8 +72,8 @@ final class RollingMaintenance {
                         .anyMatch(group -> !group.skips().isEmpty())) {
             return;
         }
-        for (HostedGroup<?, ?> group : cluster.hostedGroups()) {
-            working.put(group, MajorityWatch.newestView(group).commit());
+        for (HostedGroupTracker<?, ?> group : cluster.hostedGroups()) {
+            working.put(group, MaintenanceQuorumChecker.newestView(group).commit());
         }
         boolean besideStoppedGroup = random.nextBoolean();
         if (besideStoppedGroup) {
@@ -87,18 +90,19 @@ final class RollingMaintenance {
         voters.forEach(host -> processes.host(host).stallGroup(null));
     }
 
-    private HostedGroup<?, ?> anyGroup() {
+    private HostedGroupTracker<?, ?> anyGroup() {
         return cluster.hostedGroups().get(random.nextInt(cluster.hostedGroups().size()));
     }
 
-    private void stopEverywhere(HostedGroup<?, ?> group, List<Integer> voters) {
+    private void stopEverywhere(HostedGroupTracker<?, ?> group, List<Integer> voters) {
         working.remove(group);
         for (int host : voters) {
             Raft<?, ?, ?> replica = Objects.requireNonNull(group.member(host));
-            answer(cluster.calls().block(processes.process(host), "Raft.close/0", Timing.RECOVERY_LIMIT, () -> {
-                replica.close();
-                return true;
-            }));
+            answer(cluster.calls()
+                    .block(processes.process(host), "Raft.close/0", SimulationTimeouts.RECOVERY_LIMIT, () -> {
+                        replica.close();
+                        return true;
+                    }));
         }
         int asked = voters.get(0);
         RaftHost host = Objects.requireNonNull(cluster.host(asked));
@@ -106,9 +110,9 @@ final class RollingMaintenance {
                         .make(
                                 processes.process(asked),
                                 "RaftHost.reports/0",
-                                Inspections.REPORT_TIMEOUT,
+                                InspectionApiChecker.REPORT_TIMEOUT,
                                 host::reports))
-                .ifPresent(reports -> RunSteps.require(
+                .ifPresent(reports -> CommonSimulationSteps.require(
                         Invariant.TROUBLE_IS_REPORTED,
                         GroupCounts.unserved(reports) > 0,
                         group.name() + " has stopped on all hosts, and counts as served: " + reports));
@@ -122,7 +126,7 @@ final class RollingMaintenance {
                     .make(
                             remote.process(),
                             "HostClient.canStop/1",
-                            Inspections.REPORT_TIMEOUT,
+                            InspectionApiChecker.REPORT_TIMEOUT,
                             () -> client.canStop(id));
             Optional<StopCheck> answer = answer(remote.track(call));
             processes.note(
@@ -130,7 +134,7 @@ final class RollingMaintenance {
             return answer.filter(check -> newVolume ? check.allowsNewVolume() : check.allowsRestart())
                     .isPresent();
         });
-        working.forEach((group, commit) -> MajorityWatch.requireWithout(host, group, commit));
+        working.forEach((group, commit) -> MaintenanceQuorumChecker.requireWithout(host, group, commit));
         processes.note("host " + host + (newVolume ? ": gets a new volume" : ": is restarted"));
         processes.crash(host);
         maintained.add(host);
@@ -147,7 +151,7 @@ final class RollingMaintenance {
             // Stall one replica for a while, as if it were still loading a large state after its host has started.
             processes.host(host).stallGroup(anyGroup().name());
             processes.after(
-                    Timing.REQUEST_TIMEOUT.multipliedBy(random.nextInt(1, 10)),
+                    SimulationTimeouts.REQUEST_TIMEOUT.multipliedBy(random.nextInt(1, 10)),
                     () -> processes.host(host).stallGroup(null));
         }
         operator.start(host);
@@ -171,7 +175,7 @@ final class RollingMaintenance {
      * would.
      */
     private void await(String otherwise, BooleanSupplier condition) {
-        Duration end = processes.time().plus(Timing.RECOVERY_LIMIT);
+        Duration end = processes.time().plus(SimulationTimeouts.RECOVERY_LIMIT);
         while (!condition.getAsBoolean()) {
             if (processes.time().compareTo(end) >= 0) {
                 throw new Violation(Invariant.MAINTENANCE_ENDS, otherwise + ": " + cluster, null);
@@ -182,7 +186,7 @@ final class RollingMaintenance {
     }
 
     private <T> Optional<T> answer(CompletableFuture<T> call) {
-        return processes.runUntilDone(call, Timing.RECOVERY_LIMIT) && !call.isCompletedExceptionally()
+        return processes.runUntilDone(call, SimulationTimeouts.RECOVERY_LIMIT) && !call.isCompletedExceptionally()
                 ? Optional.of(call.join())
                 : Optional.empty();
     }

@@ -37,24 +37,24 @@ final class KeyOperations {
      */
     private static final long MIN_HISTORY_BYTES = 65_536;
 
-    private final UserContext context;
-    private final Users.Rules rules;
+    private final SimulatedClientContext context;
+    private final StoreClientWorkload.Rules rules;
 
     /** For each expiring key, the earliest time at which it may expire. */
     private final Map<ByteString, Long> earliestNanos = new HashMap<>();
 
     private int names;
 
-    KeyOperations(UserContext context, Users.Rules rules) {
+    KeyOperations(SimulatedClientContext context, StoreClientWorkload.Rules rules) {
         this.context = context;
         this.rules = rules;
     }
 
-    List<User.Operation> all() {
+    List<SimulatedClientThread.Operation> all() {
         return List.of(this::putExpiring, this::useLease, this::readPast, this::administer);
     }
 
-    private void putExpiring(User user, SplittableRandom random) throws InterruptedException {
+    private void putExpiring(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         StoreMap<String> map = MapOperations.mapOf(user, EXPIRING);
         String name = "entry " + ++names;
         Duration ttl = anyTtl(random);
@@ -76,7 +76,7 @@ final class KeyOperations {
         }
     }
 
-    private void useLease(User user, SplittableRandom random) throws InterruptedException {
+    private void useLease(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         Keys keys = user.keys();
         ByteString key = keyOf("leased " + ++names);
         Duration ttl = anyTtl(random);
@@ -104,7 +104,7 @@ final class KeyOperations {
     }
 
     private void keepUntil(ByteString key, long sentNanos, Duration ttl) {
-        earliestNanos.put(key, sentNanos + Users.Rules.shortestNanos(ttl));
+        earliestNanos.put(key, sentNanos + StoreClientWorkload.Rules.shortestNanos(ttl));
     }
 
     void onDeleted(ByteString key) {
@@ -116,8 +116,8 @@ final class KeyOperations {
         }
     }
 
-    private void readPast(User user, SplittableRandom random) throws InterruptedException {
-        Journal.Entry past = anyRecent(user, random);
+    private void readPast(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
+        StoreRevisionLog.Entry past = anyRecent(user, random);
         Result.Get read =
                 user.join("Keys.get/1", user.keys().get(Op.get(Span.all()).atRevision(past.revision())));
         if (!user.generation.isOver
@@ -127,7 +127,7 @@ final class KeyOperations {
         }
     }
 
-    private void administer(User user, SplittableRandom random) throws InterruptedException {
+    private void administer(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         switch (random.nextInt(4)) {
             case 0 ->
                 user.join(
@@ -152,7 +152,7 @@ final class KeyOperations {
      * Checks that {@code Store.capacity()} gives this user a plausible answer. The answer must be empty if, and only
      * if, the user is a remote client.
      */
-    private void checkCapacity(User user) {
+    private void checkCapacity(SimulatedClientThread user) {
         Optional<StoreCapacity> capacity = user.local("Store.capacity/0", user.store.capacity());
         boolean wrongLimit = capacity.filter(known -> known.heapLimitBytes() > 0)
                 .filter(known -> !rules.smallHeaps()
@@ -163,7 +163,7 @@ final class KeyOperations {
         }
     }
 
-    private void checkStatus(User user) throws InterruptedException {
+    private void checkStatus(SimulatedClientThread user) throws InterruptedException {
         long known = user.journal.at(user.journal.newest()).revision();
         StoreStatus status = user.request("Store.status/0", user.store::status);
         if (!user.generation.isOver && status.revision() < known) {
@@ -171,14 +171,14 @@ final class KeyOperations {
         }
     }
 
-    private static void setLimits(User user, StoreLimits limits) throws InterruptedException {
+    private static void setLimits(SimulatedClientThread user, StoreLimits limits) throws InterruptedException {
         user.request("Store.setLimits/1", () -> {
             user.store.setLimits(limits);
             return true;
         });
     }
 
-    private static Journal.Entry anyRecent(User user, SplittableRandom random) {
+    private static StoreRevisionLog.Entry anyRecent(SimulatedClientThread user, SplittableRandom random) {
         return user.journal.at(user.journal.recent(random.nextInt(10)));
     }
 

@@ -45,28 +45,32 @@ final class LockOperations {
 
     private static final Duration SHORT_WORK = Duration.ofMillis(20);
 
-    private final UserContext context;
-    private final Holds holds;
-    private final Users.Rules rules;
+    private final SimulatedClientContext context;
+    private final MutualExclusionChecker holds;
+    private final StoreClientWorkload.Rules rules;
     private final BooleanSupplier finishing;
 
     /**
      * For each process, the private lock that {@link #keep} acquired. The process never releases this lock, and
      * therefore has to keep renewing its lease in the store.
      */
-    private final Map<UserProcess, Holds.AcquiredHold> kept = new HashMap<>();
+    private final Map<SimulatedClientProcess, MutualExclusionChecker.AcquiredHold> kept = new HashMap<>();
 
     private int values;
 
-    LockOperations(UserContext context, Holds holds, Users.Rules rules, BooleanSupplier finishing) {
+    LockOperations(
+            SimulatedClientContext context,
+            MutualExclusionChecker holds,
+            StoreClientWorkload.Rules rules,
+            BooleanSupplier finishing) {
         this.context = context;
         this.holds = holds;
         this.rules = rules;
         this.finishing = finishing;
     }
 
-    List<User.Operation> all() {
-        List<User.Operation> all = new ArrayList<>(List.of(
+    List<SimulatedClientThread.Operation> all() {
+        List<SimulatedClientThread.Operation> all = new ArrayList<>(List.of(
                 this::acquire,
                 this::tryAcquire,
                 this::acquireUntilInterrupted,
@@ -84,16 +88,17 @@ final class LockOperations {
 
     // ---- acquiring holds
 
-    private void acquire(User user, SplittableRandom random) throws InterruptedException {
+    private void acquire(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
         use(
                 user,
                 name,
                 random,
-                () -> Optional.of(user.call("FencedLock.acquire/0", User.UNLIMITED, lockOf(user, name)::acquire)));
+                () -> Optional.of(user.call(
+                        "FencedLock.acquire/0", SimulatedClientThread.UNLIMITED, lockOf(user, name)::acquire)));
     }
 
-    private void tryAcquire(User user, SplittableRandom random) throws InterruptedException {
+    private void tryAcquire(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
         Duration timeout = anyTimeout(rules, random);
         use(
@@ -107,7 +112,8 @@ final class LockOperations {
                                 .tryAcquire(timeout)));
     }
 
-    private void acquireUntilInterrupted(User user, SplittableRandom random) throws InterruptedException {
+    private void acquireUntilInterrupted(SimulatedClientThread user, SplittableRandom random)
+            throws InterruptedException {
         String name = anyLock(random);
         Duration delay = Duration.ofNanos(
                 random.nextLong(random.nextBoolean() ? 3_000_000 : rules.ttl().toNanos()));
@@ -130,7 +136,7 @@ final class LockOperations {
         });
     }
 
-    private void campaign(User user, SplittableRandom random) throws InterruptedException {
+    private void campaign(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         Election election = user.local("Store.electionAt/1", user.store.electionAt(ELECTION));
         String value = "candidate " + ++values;
         Duration timeout = anyTimeout(rules, random);
@@ -139,7 +145,8 @@ final class LockOperations {
                 ELECTION,
                 random,
                 () -> random.nextBoolean()
-                        ? Optional.of(user.call("Election.campaign/1", User.UNLIMITED, () -> election.campaign(value)))
+                        ? Optional.of(user.call(
+                                "Election.campaign/1", SimulatedClientThread.UNLIMITED, () -> election.campaign(value)))
                         : user.call(
                                 "Election.tryCampaign/2",
                                 FIRST_ANSWER_LIMIT,
@@ -150,8 +157,8 @@ final class LockOperations {
      * Makes the user's process hold a private lock forever, so that the process keeps renewing its lease. All lock keys
      * of a process share one lease. Without the renewals, a lock key left behind by a bug could expire unnoticed.
      */
-    private void keep(User user, SplittableRandom random) throws InterruptedException {
-        Holds.AcquiredHold old = kept.get(user.process);
+    private void keep(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
+        MutualExclusionChecker.AcquiredHold old = kept.get(user.process);
         if (old == null || !old.isValid()) {
             String name = PREFIX + "own-" + ++values;
             take(
@@ -169,10 +176,10 @@ final class LockOperations {
      * Tests a lock through the interface {@code java.util.concurrent.locks.Lock}. Acquires the lock, and then acquires
      * it again on the same thread to check that it is reentrant.
      */
-    private void lock(User user, SplittableRandom random) throws InterruptedException {
+    private void lock(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         String name = anyLock(random);
         FencedLock lock = lockOf(user, name);
-        Optional<Holds.AcquiredHold> held = take(user, name, () -> {
+        Optional<MutualExclusionChecker.AcquiredHold> held = take(user, name, () -> {
             boolean locked = enter(user, lock, random);
             Optional<Hold> current = user.local("FencedLock.currentHold/0", lock.currentHold());
             require(
@@ -194,7 +201,8 @@ final class LockOperations {
         }
     }
 
-    private boolean enter(User user, FencedLock lock, SplittableRandom random) throws InterruptedException {
+    private boolean enter(SimulatedClientThread user, FencedLock lock, SplittableRandom random)
+            throws InterruptedException {
         long timeoutNanos = anyTimeout(rules, random).toNanos();
         return switch (random.nextInt(4)) {
             case 0 -> user.call("FencedLock.tryLock/0", FIRST_ANSWER_LIMIT, lock::tryLock);
@@ -204,22 +212,22 @@ final class LockOperations {
                         FIRST_ANSWER_LIMIT,
                         () -> lock.tryLock(timeoutNanos, TimeUnit.NANOSECONDS));
             case 2 ->
-                user.call("FencedLock.lock/0", User.UNLIMITED, () -> {
+                user.call("FencedLock.lock/0", SimulatedClientThread.UNLIMITED, () -> {
                     lock.lock();
                     return true;
                 });
             default ->
-                user.call("FencedLock.lockInterruptibly/0", User.UNLIMITED, () -> {
+                user.call("FencedLock.lockInterruptibly/0", SimulatedClientThread.UNLIMITED, () -> {
                     lock.lockInterruptibly();
                     return true;
                 });
         };
     }
 
-    private void runWhileLeader(User user, SplittableRandom random) throws InterruptedException {
+    private void runWhileLeader(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         long floor = holds.floor(ELECTION);
         Election.Task task = hold -> {
-            Holds.AcquiredHold held = register(user, ELECTION, hold, floor);
+            MutualExclusionChecker.AcquiredHold held = register(user, ELECTION, hold, floor);
             work(held, random);
             if (!hold.isValid()) {
                 user.call("Hold.lost/0", rules.ttl(), () -> {
@@ -231,24 +239,29 @@ final class LockOperations {
             }
         };
         boolean withValue = random.nextBoolean();
-        user.call(withValue ? "Election.runWhileLeader/2" : "Election.runWhileLeader/1", User.UNLIMITED, () -> {
-            if (withValue) {
-                electionOf(user).runWhileLeader("candidate " + ++values, task);
-            } else {
-                electionOf(user).runWhileLeader(task);
-            }
-            return true;
-        });
+        user.call(
+                withValue ? "Election.runWhileLeader/2" : "Election.runWhileLeader/1",
+                SimulatedClientThread.UNLIMITED,
+                () -> {
+                    if (withValue) {
+                        electionOf(user).runWhileLeader("candidate " + ++values, task);
+                    } else {
+                        electionOf(user).runWhileLeader(task);
+                    }
+                    return true;
+                });
     }
 
-    private Optional<Holds.AcquiredHold> take(User user, String name, User.Call<Optional<Hold>> attempt)
+    private Optional<MutualExclusionChecker.AcquiredHold> take(
+            SimulatedClientThread user, String name, SimulatedClientThread.Call<Optional<Hold>> attempt)
             throws InterruptedException {
         long floor = holds.floor(name);
         return attempt.make().map(hold -> register(user, name, hold, floor));
     }
 
-    private Holds.AcquiredHold register(User user, String name, Hold hold, long floor) {
-        Holds.AcquiredHold held = new Holds.AcquiredHold(user, name, hold, floor);
+    private MutualExclusionChecker.AcquiredHold register(
+            SimulatedClientThread user, String name, Hold hold, long floor) {
+        MutualExclusionChecker.AcquiredHold held = new MutualExclusionChecker.AcquiredHold(user, name, hold, floor);
         user.process.onAnswer();
         holds.onAcquired(held);
         return held;
@@ -256,9 +269,13 @@ final class LockOperations {
 
     // ---- using and releasing holds
 
-    private void use(User user, String name, SplittableRandom random, User.Call<Optional<Hold>> attempt)
+    private void use(
+            SimulatedClientThread user,
+            String name,
+            SplittableRandom random,
+            SimulatedClientThread.Call<Optional<Hold>> attempt)
             throws InterruptedException {
-        Optional<Holds.AcquiredHold> held = take(user, name, attempt);
+        Optional<MutualExclusionChecker.AcquiredHold> held = take(user, name, attempt);
         if (held.isPresent()) {
             try {
                 work(held.get(), random);
@@ -272,8 +289,8 @@ final class LockOperations {
      * Simulates the work that a client does under a lock. The client checks whether the lock is still held, sleeps, and
      * then writes with the lock's fencing token. During the sleep, the client may lose the lock.
      */
-    private void work(Holds.AcquiredHold held, SplittableRandom random) throws InterruptedException {
-        User user = held.user();
+    private void work(MutualExclusionChecker.AcquiredHold held, SplittableRandom random) throws InterruptedException {
+        SimulatedClientThread user = held.user();
         boolean wasValid = user.local("Hold.isValid/0", held.hold().isValid());
         user.rest(
                 random.nextInt(8) == 0 && !finishing.getAsBoolean()
@@ -287,8 +304,8 @@ final class LockOperations {
         }
     }
 
-    private void writeGuarded(Holds.AcquiredHold held) throws InterruptedException {
-        User user = held.user();
+    private void writeGuarded(MutualExclusionChecker.AcquiredHold held) throws InterruptedException {
+        SimulatedClientThread user = held.user();
         long token = user.local("Hold.token/0", held.hold().token());
         Op.Txn txn = Op.when(user.local("Hold.guard/0", held.hold().guard()))
                 .then(Op.put("guarded/" + held.lock(), Long.toString(token)).withPrevious());
@@ -306,9 +323,14 @@ final class LockOperations {
      * Releases an acquired lock by running {@code release}. Checks that the call throws {@code HoldLostException} if,
      * and only if, the lock had already been lost.
      */
-    static void release(UserContext context, Users.Rules rules, Holds.AcquiredHold held, String call, Runnable release)
+    static void release(
+            SimulatedClientContext context,
+            StoreClientWorkload.Rules rules,
+            MutualExclusionChecker.AcquiredHold held,
+            String call,
+            Runnable release)
             throws InterruptedException {
-        User user = held.user();
+        SimulatedClientThread user = held.user();
         if (user.process.hasEnded()) {
             return;
         }
@@ -338,17 +360,19 @@ final class LockOperations {
      * Returns whether a lock's key may have been deleted from the store without its holder knowing. If so, it is not an
      * error if releasing an apparently valid lock reports that the lock was lost.
      */
-    static boolean mayLackKey(Users.Rules rules, User user) {
+    static boolean mayLackKey(StoreClientWorkload.Rules rules, SimulatedClientThread user) {
         return rules.breaksLeases() || user.generation.isOver;
     }
 
     // ---- operations on other users' holds
 
-    private void askLeader(User user, SplittableRandom random) throws InterruptedException {
-        Journal journal = user.journal;
+    private void askLeader(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
+        StoreRevisionLog journal = user.journal;
         int from = journal.newest();
         Optional<String> leader = user.request("Election.leader/0", electionOf(user)::leader);
-        if (journal.where(from, keys -> Journal.leader(keys, ELECTION_SPAN).equals(leader))
+        if (journal.where(
+                        from,
+                        keys -> StoreRevisionLog.leader(keys, ELECTION_SPAN).equals(leader))
                 .findAny()
                 .isEmpty()) {
             context.violated(
@@ -361,8 +385,8 @@ final class LockOperations {
      * Takes a lock away from its holder, as an operator might. Either deletes the holder's lock key from the store, or
      * revokes the holder's lease.
      */
-    private void evict(User user, SplittableRandom random) throws InterruptedException {
-        Optional<KeyValue> holder = Journal.first(user.journal.keys(), Span.prefix(anyLock(random) + "/"));
+    private void evict(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
+        Optional<KeyValue> holder = StoreRevisionLog.first(user.journal.keys(), Span.prefix(anyLock(random) + "/"));
         if (holder.isPresent() && random.nextBoolean()) {
             user.join(
                     "Keys.delete/1",
@@ -376,17 +400,17 @@ final class LockOperations {
         return LOCKS.get(random.nextInt(LOCKS.size()));
     }
 
-    static Duration anyTimeout(Users.Rules rules, SplittableRandom random) {
+    static Duration anyTimeout(StoreClientWorkload.Rules rules, SplittableRandom random) {
         return random.nextInt(4) == 0
                 ? Duration.ZERO
                 : Duration.ofNanos(random.nextLong(rules.ttl().toNanos()));
     }
 
-    private static FencedLock lockOf(User user, String name) {
+    private static FencedLock lockOf(SimulatedClientThread user, String name) {
         return user.local("Store.lock/1", user.store.lock(name.replace("%3A", ":")));
     }
 
-    static Election electionOf(User user) {
+    static Election electionOf(SimulatedClientThread user) {
         return user.local("Store.election/1", user.store.election(ELECTION));
     }
 

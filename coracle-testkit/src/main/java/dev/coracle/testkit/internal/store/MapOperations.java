@@ -29,11 +29,11 @@ final class MapOperations {
      */
     private static final Set<String> RETRYING = Set.of("StoreMap.replace/3", "StoreMap.compute/2");
 
-    private final UserContext context;
+    private final SimulatedClientContext context;
     private final History<MapModel.Input, String> history = new History<>();
     private int values;
 
-    MapOperations(UserContext context) {
+    MapOperations(SimulatedClientContext context) {
         this.context = context;
     }
 
@@ -41,7 +41,7 @@ final class MapOperations {
         return history;
     }
 
-    List<User.Operation> all() {
+    List<SimulatedClientThread.Operation> all() {
         return List.of(
                 this::useKey,
                 this::useKey,
@@ -55,11 +55,11 @@ final class MapOperations {
                 (user, random) -> readCounter(user, random.nextBoolean()));
     }
 
-    static StoreMap<String> mapOf(User user, String name) {
+    static StoreMap<String> mapOf(SimulatedClientThread user, String name) {
         return user.local("Store.map/2", user.store.map(name, Codec.utf8()));
     }
 
-    private void useKey(User user, SplittableRandom random) throws InterruptedException {
+    private void useKey(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         StoreMap<String> map = mapOf(user, user.generation.name);
         String key = user.generation.name + "-" + random.nextInt(KEYS);
         String value = "<" + ++values + ">";
@@ -83,7 +83,7 @@ final class MapOperations {
                         () -> Boolean.toString(
                                 async ? user.resultOf(map.putIfAbsentAsync(key, value)) : map.putIfAbsent(key, value)));
             case 2 -> {
-                String expected = Journal.content(user.journal.keys(), user.generation.mapSpan())
+                String expected = StoreRevisionLog.content(user.journal.keys(), user.generation.mapSpan())
                         .getOrDefault(key, "other");
                 record(
                         user,
@@ -126,7 +126,7 @@ final class MapOperations {
      * Reads the map's size or whole content, and checks the result. The linearizability checker cannot check reads of
      * several keys. Instead, the result must match a revision that the store had at some time during the read.
      */
-    private void readWhole(User user, SplittableRandom random) throws InterruptedException {
+    private void readWhole(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         StoreMap<String> map = mapOf(user, user.generation.name);
         Span span = user.generation.mapSpan();
         int from = user.journal.newest();
@@ -139,8 +139,8 @@ final class MapOperations {
                     ? user.join("StoreMap.sizeAsync/0", map.sizeAsync())
                     : user.join("StoreMap.toMapAsync/0", map.toMapAsync());
         }
-        Predicate<Keyspace> fits = keys ->
-                seen.equals(counts ? (Object) (long) keys.ascending(span).size() : Journal.content(keys, span));
+        Predicate<Keyspace> fits = keys -> seen.equals(
+                counts ? (Object) (long) keys.ascending(span).size() : StoreRevisionLog.content(keys, span));
         if (user.journal.where(from, fits).findAny().isEmpty()) {
             context.violated(
                     Invariant.LINEARIZABILITY,
@@ -148,7 +148,7 @@ final class MapOperations {
         }
     }
 
-    private void add(User user, SplittableRandom random) throws InterruptedException {
+    private void add(SimulatedClientThread user, SplittableRandom random) throws InterruptedException {
         long delta = 1L + random.nextInt(1_000_000);
         boolean async = random.nextBoolean();
         var counter = user.local("Store.counter/1", user.store.counter(user.generation.name));
@@ -161,7 +161,7 @@ final class MapOperations {
                 () -> async ? user.resultOf(counter.addAsync(delta)) : counter.add(delta));
     }
 
-    void readCounter(User user, boolean async) throws InterruptedException {
+    void readCounter(SimulatedClientThread user, boolean async) throws InterruptedException {
         var counter = user.store.counter(user.generation.name);
         record(
                 user.generation.counterHistory,
@@ -172,7 +172,12 @@ final class MapOperations {
                 () -> async ? user.resultOf(counter.getAsync()) : counter.get());
     }
 
-    private void record(User user, String name, boolean async, MapModel.Input input, User.Call<String> call)
+    private void record(
+            SimulatedClientThread user,
+            String name,
+            boolean async,
+            MapModel.Input input,
+            SimulatedClientThread.Call<String> call)
             throws InterruptedException {
         record(history, user, name, async, input, call);
     }
@@ -183,7 +188,13 @@ final class MapOperations {
      * @param name the name of the blocking method; if {@code async} is true, the call uses the variant that returns a
      *     future
      */
-    private <I, O> void record(History<I, O> into, User user, String name, boolean async, I input, User.Call<O> call)
+    private <I, O> void record(
+            History<I, O> into,
+            SimulatedClientThread user,
+            String name,
+            boolean async,
+            I input,
+            SimulatedClientThread.Call<O> call)
             throws InterruptedException {
         int operation = into.invoke(user.toString(), input, context.nowNanos());
         try {

@@ -19,23 +19,23 @@ import java.util.stream.IntStream;
 
 /**
  * Tests the store's watches, which notify listeners of changes. Simulated users open and close watches, and this class
- * checks the events that each listener receives against the {@link Journal}, which records every revision of the store.
+ * checks the events that each listener receives against the {@link StoreRevisionLog}, which records every revision of the store.
  */
 final class WatchOperations {
     private static final int MAX_WATCHES_PER_PROCESS = 2;
 
-    private final UserContext context;
+    private final SimulatedClientContext context;
     private final Map<Observer, Watch> open = new LinkedHashMap<>();
 
-    WatchOperations(UserContext context) {
+    WatchOperations(SimulatedClientContext context) {
         this.context = context;
     }
 
-    List<User.Operation> all() {
+    List<SimulatedClientThread.Operation> all() {
         return List.of(this::watch, this::watch, this::watch);
     }
 
-    private void watch(User user, SplittableRandom random) {
+    private void watch(SimulatedClientThread user, SplittableRandom random) {
         List<Observer> own = open.keySet().stream()
                 .filter(observer -> observer.user.process.equals(user.process))
                 .toList();
@@ -93,11 +93,11 @@ final class WatchOperations {
     }
 
     private abstract class Observer {
-        final User user;
-        final Journal journal;
+        final SimulatedClientThread user;
+        final StoreRevisionLog journal;
         final Span span;
 
-        Observer(User user, Span span) {
+        Observer(SimulatedClientThread user, Span span) {
             this.user = user;
             this.span = span;
             journal = user.journal;
@@ -122,7 +122,7 @@ final class WatchOperations {
     private final class EventObserver extends Observer {
         private int position;
 
-        EventObserver(User user, Span span, int position) {
+        EventObserver(SimulatedClientThread user, Span span, int position) {
             super(user, span);
             this.position = position;
         }
@@ -150,7 +150,7 @@ final class WatchOperations {
     }
 
     /**
-     * Listens to a {@code StoreMap}, and checks that its events match the store's revisions in the {@link Journal}. An
+     * Listens to a {@code StoreMap}, and checks that its events match the store's revisions in the {@link StoreRevisionLog}. An
      * event carries no revision number and may match several revisions. So this class keeps a list of all the revisions
      * that the latest event may have come from.
      */
@@ -158,7 +158,7 @@ final class WatchOperations {
         private List<Integer> positions;
         private boolean loaded;
 
-        MapObserver(User user) {
+        MapObserver(SimulatedClientThread user) {
             super(user, user.generation.mapSpan());
             positions = List.of(journal.newest());
         }
@@ -169,7 +169,7 @@ final class WatchOperations {
             moveTo(
                     journal.where(
                             positions.get(0),
-                            keys -> Journal.content(keys, span).equals(content)),
+                            keys -> StoreRevisionLog.content(keys, span).equals(content)),
                     "the content " + content);
         }
 
@@ -187,7 +187,7 @@ final class WatchOperations {
         }
 
         private boolean isChange(Event event, String key, Optional<String> value) {
-            return Journal.nameOf(event.entry(), span).equals(key)
+            return StoreRevisionLog.nameOf(event.entry(), span).equals(key)
                     && value.equals(
                             event.isDeletion()
                                     ? Optional.empty()
@@ -219,17 +219,20 @@ final class WatchOperations {
         private int position;
         private boolean loaded;
 
-        LeaderObserver(User user) {
+        LeaderObserver(SimulatedClientThread user) {
             super(user, LockOperations.ELECTION_SPAN);
             position = journal.newest();
         }
 
         void onLeader(Optional<String> leader) {
-            Optional<KeyValue> before = Journal.first(journal.at(position).keys(), span);
+            Optional<KeyValue> before =
+                    StoreRevisionLog.first(journal.at(position).keys(), span);
             journal.where(
                             position,
-                            keys -> Journal.leader(keys, span).equals(leader)
-                                    && !(loaded && Journal.first(keys, span).equals(before)))
+                            keys -> StoreRevisionLog.leader(keys, span).equals(leader)
+                                    && !(loaded
+                                            && StoreRevisionLog.first(keys, span)
+                                                    .equals(before)))
                     .findFirst()
                     .ifPresentOrElse(
                             next -> position = next,
@@ -241,7 +244,8 @@ final class WatchOperations {
         @Override
         public boolean isCurrent() {
             return loaded
-                    && Journal.leader(journal.at(position).keys(), span).equals(Journal.leader(journal.keys(), span));
+                    && StoreRevisionLog.leader(journal.at(position).keys(), span)
+                            .equals(StoreRevisionLog.leader(journal.keys(), span));
         }
     }
 }

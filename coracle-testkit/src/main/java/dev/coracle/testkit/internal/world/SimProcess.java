@@ -8,13 +8,13 @@ import dev.coracle.node.Agent;
 import dev.coracle.node.Clock;
 import dev.coracle.node.NodeConfig;
 import dev.coracle.node.RaftNode;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.testkit.Invariant;
 import dev.coracle.testkit.Violation;
-import dev.coracle.testkit.internal.base.BugError;
 import dev.coracle.testkit.internal.base.Coroutine;
 import dev.coracle.testkit.internal.base.EventQueue;
-import dev.coracle.testkit.internal.base.Timing;
+import dev.coracle.testkit.internal.base.SimulatedBugError;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
 import io.grpc.ChannelCredentials;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ public final class SimProcess {
      */
     private static final int IDLE_FACTOR = 20;
 
-    private final Host host;
+    private final SimulatedMachine host;
     private final EventQueue events;
     private final SplittableRandom random;
     private final List<AgentTurns> agents = new ArrayList<>();
@@ -63,7 +63,7 @@ public final class SimProcess {
     private final Consumer<BooleanSupplier> passTime;
     private final Map<Long, SimulatedNetwork.Observer> observers = new HashMap<>();
     private @Nullable RaftNode node;
-    private HostObserver hostObserver = new HostObserver() {};
+    private ReplicaStartListener hostObserver = new ReplicaStartListener() {};
     private Heap heap = Heap.UNKNOWN;
     private long usableHeapBytes;
     private @Nullable LongSupplier liveHeapBytes;
@@ -107,7 +107,7 @@ public final class SimProcess {
     private final BitSet calls = new BitSet();
 
     SimProcess(
-            Host host,
+            SimulatedMachine host,
             EventQueue events,
             SplittableRandom random,
             SimulatedNetwork network,
@@ -163,7 +163,7 @@ public final class SimProcess {
         liveHeapBytes = liveBytes;
     }
 
-    public Host host() {
+    public SimulatedMachine host() {
         return host;
     }
 
@@ -174,7 +174,7 @@ public final class SimProcess {
     }
 
     /** Sets the listener that is notified of the replicas started by the host in this process. */
-    public void setHostObserver(HostObserver observer) {
+    public void setHostObserver(ReplicaStartListener observer) {
         hostObserver = observer;
     }
 
@@ -235,7 +235,7 @@ public final class SimProcess {
         if (pinCode != null && (applying == null || applying.equals(harmedGroup))) {
             pinCode.run();
         } else if (host.applicationThrows() && random.nextInt(3) == 0) {
-            throw new BugError();
+            throw new SimulatedBugError();
         }
     }
 
@@ -435,7 +435,7 @@ public final class SimProcess {
                 return;
             }
             if (host.isStuck(agent.name(), group)) {
-                plan(Timing.TICK.toNanos());
+                plan(SimulationTimeouts.TICK.toNanos());
                 return;
             }
             boolean isApplier = agent.name().equals("apply");
@@ -482,7 +482,7 @@ public final class SimProcess {
     }
 
     private final class SimulatedThreads implements World.Threads {
-        private final Executor dependents = task -> after(handOff(), () -> Burst.runUnbatched(task));
+        private final Executor dependents = task -> after(handOff(), () -> FlushBatcher.runUnbatched(task));
 
         @Override
         public AutoCloseable run(RaftNode running, NodeConfig config, Clock clock, Consumer<Throwable> onError) {
@@ -505,7 +505,7 @@ public final class SimProcess {
         @Override
         public World.Pools share(String name, Clock clock, Consumer<Throwable> onError) {
 
-            return new SimulatedPools(SimProcess.this, clock, onError, hostObserver, host::isOverloaded);
+            return new SimulatedThreadPools(SimProcess.this, clock, onError, hostObserver, host::isOverloaded);
         }
 
         @Override

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * The network between simulated hosts. Members perform the same handshake as in production, and then exchange frames. A
  * frame is a batch of encoded Raft messages. The {@link Conditions} determine how often frames are lost, delayed,
  * duplicated, reordered, replayed or damaged. A link between two hosts can also be cut, in each direction separately. An
- * {@link Endpoint} is the port of one process, {@link SnapshotTransfer} carries snapshots, and {@link RemoteCalls} carries
+ * {@link SimulatedNetworkEndpoint} is the port of one process, {@link SimulatedSnapshotTransfer} carries snapshots, and {@link SimulatedRemoteCalls} carries
  * requests and their replies.
  */
 public final class SimulatedNetwork {
@@ -59,7 +59,7 @@ public final class SimulatedNetwork {
         private final String to;
 
         /** The most recent frames on this link, which are kept so that they can be replayed. */
-        private final ArrayDeque<Endpoint.Frame> sent = new ArrayDeque<>();
+        private final ArrayDeque<SimulatedNetworkEndpoint.Frame> sent = new ArrayDeque<>();
 
         private boolean cut;
 
@@ -79,7 +79,7 @@ public final class SimulatedNetwork {
 
     private final EventQueue events;
     private final SplittableRandom random;
-    private final Map<String, Endpoint> endpoints = new HashMap<>();
+    private final Map<String, SimulatedNetworkEndpoint> endpoints = new HashMap<>();
 
     /** All links. The outer key is the sender's address, and the inner key is the receiver's address. */
     private final Map<String, Map<String, Link>> links = new HashMap<>();
@@ -93,7 +93,7 @@ public final class SimulatedNetwork {
     /** The addresses that other clusters have taken over. They are never the source or target of a stale name. */
     private final Set<String> takenOver = new HashSet<>();
 
-    private final RemoteCalls calls;
+    private final SimulatedRemoteCalls calls;
     private Observer observer = new Observer() {};
     private Conditions conditions = new Conditions();
     private long trace = 0xcbf29ce484222325L;
@@ -103,7 +103,7 @@ public final class SimulatedNetwork {
     SimulatedNetwork(EventQueue events, SplittableRandom random) {
         this.events = events;
         this.random = random;
-        calls = new RemoteCalls(events, new CallWires());
+        calls = new SimulatedRemoteCalls(events, new CallWires());
     }
 
     public void setObserver(Observer newObserver) {
@@ -144,7 +144,7 @@ public final class SimulatedNetwork {
      * that named that member's ID. The member may have stopped since then.
      */
     public boolean wasCalledByPeer(String address) {
-        Endpoint endpoint = endpoints.get(address);
+        SimulatedNetworkEndpoint endpoint = endpoints.get(address);
         return endpoint != null && endpoint.wasCalledByPeer();
     }
 
@@ -219,7 +219,7 @@ public final class SimulatedNetwork {
     public void refuse(String from, String to) {
         cut(from, to);
         reset(from, to);
-        Endpoint sender = listening(from);
+        SimulatedNetworkEndpoint sender = listening(from);
         if (sender != null) {
             sender.forPeersAt(to, sender::connectionRefused);
         }
@@ -233,7 +233,7 @@ public final class SimulatedNetwork {
     public void replay(String address, long nanos) {
         for (Link link : used) {
             if (link.to.equals(address)) {
-                for (Endpoint.Frame frame : List.copyOf(link.sent)) {
+                for (SimulatedNetworkEndpoint.Frame frame : List.copyOf(link.sent)) {
                     events.after(random.nextLong(nanos), () -> frame.from().arrive(frame, address, false));
                 }
             }
@@ -257,7 +257,7 @@ public final class SimulatedNetwork {
      * number that identifies the member's data directory.
      */
     public long incarnation(String address) {
-        Endpoint endpoint = listening(address);
+        SimulatedNetworkEndpoint endpoint = listening(address);
         return endpoint == null ? 0 : endpoint.port().binding().incarnation();
     }
 
@@ -267,7 +267,7 @@ public final class SimulatedNetwork {
      */
     @Nullable
     public RaftServiceHandler service(String address) {
-        Endpoint endpoint = listening(address);
+        SimulatedNetworkEndpoint endpoint = listening(address);
         return endpoint == null ? null : endpoint.port().binding().raftServiceHandler();
     }
 
@@ -308,7 +308,7 @@ public final class SimulatedNetwork {
         // Fail the calls that still wait for an earlier process at this address. A real host also resets such stale
         // connections when it comes back after a power cut.
         calls.breakAll((from, to) -> to.equals(process.host().address()));
-        Endpoint endpoint = new Endpoint(this, process, binding, isHost, calls);
+        SimulatedNetworkEndpoint endpoint = new SimulatedNetworkEndpoint(this, process, binding, isHost, calls);
         endpoints.put(process.host().address(), endpoint);
         return endpoint.root();
     }
@@ -321,8 +321,8 @@ public final class SimulatedNetwork {
      * Sends a frame. Depending on the network conditions, the frame may be lost, duplicated, or followed by a replay of
      * an older frame.
      */
-    void transmit(Endpoint.Frame frame, String from, String to) {
-        Endpoint sender = frame.from();
+    void transmit(SimulatedNetworkEndpoint.Frame frame, String from, String to) {
+        SimulatedNetworkEndpoint sender = frame.from();
         Link link = link(from, to);
         if (happens(conditions.lost)) {
             sender.lose(frame.to());
@@ -339,13 +339,13 @@ public final class SimulatedNetwork {
         if (happens(conditions.doubled)) {
             events.after(delay(link), () -> sender.arrive(frame, to));
         }
-        ArrayDeque<Endpoint.Frame> before = link.sent;
+        ArrayDeque<SimulatedNetworkEndpoint.Frame> before = link.sent;
         if (before.isEmpty()) {
             used.add(link);
         }
         if (!before.isEmpty() && happens(conditions.replayed)) {
-            List<Endpoint.Frame> choice = List.copyOf(before);
-            Endpoint.Frame old = choice.get(random.nextInt(choice.size()));
+            List<SimulatedNetworkEndpoint.Frame> choice = List.copyOf(before);
+            SimulatedNetworkEndpoint.Frame old = choice.get(random.nextInt(choice.size()));
             events.after(delay(), () -> sender.arrive(old, to));
         }
         before.addLast(frame);
@@ -378,8 +378,8 @@ public final class SimulatedNetwork {
     }
 
     @Nullable
-    Endpoint listening(String address) {
-        Endpoint endpoint = endpoints.get(address);
+    SimulatedNetworkEndpoint listening(String address) {
+        SimulatedNetworkEndpoint endpoint = endpoints.get(address);
         return endpoint == null || !endpoint.isOpen() ? null : endpoint;
     }
 
@@ -408,7 +408,7 @@ public final class SimulatedNetwork {
      * Adapts this network to the {@code Wires} interface, through which simulated RPCs resolve addresses and experience
      * network faults.
      */
-    private final class CallWires implements Wires {
+    private final class CallWires implements SimulatedNetworkLinks {
         @Override
         public String resolve(String name) {
             return staleNames.getOrDefault(name, name);
@@ -416,7 +416,7 @@ public final class SimulatedNetwork {
 
         @Override
         public @Nullable Port listening(String address) {
-            Endpoint endpoint = SimulatedNetwork.this.listening(address);
+            SimulatedNetworkEndpoint endpoint = SimulatedNetwork.this.listening(address);
             return endpoint == null ? null : endpoint.port();
         }
 

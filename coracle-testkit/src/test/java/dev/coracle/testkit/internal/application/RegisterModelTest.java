@@ -30,7 +30,7 @@ class RegisterModelTest {
     }
 
     private void compare(String key, SplittableRandom random) {
-        RegisterMachine machine = new RegisterMachine();
+        RegisterStateMachine machine = new RegisterStateMachine();
         List<String> inputs = new ArrayList<>();
         List<String> outputs = new ArrayList<>();
         Set<String> states = new LinkedHashSet<>(List.of(model.initial()));

@@ -49,16 +49,17 @@ class DeltaDebuggingTest {
 
     @Test
     void aPlanParsesTheNumbersThatItFormats() {
-        assertThat(Plan.format(of(1, 2, 3, 7, 9, 10))).isEqualTo("1-3,7,9-10");
-        assertThat(Plan.parse("faults", "1-3,7,9-10")).isEqualTo(of(1, 2, 3, 7, 9, 10));
-        assertThat(Plan.parse("faults", "")).isEqualTo(new BitSet());
-        assertThat(Plan.parse("faults", Plan.format(null))).isNull();
+        assertThat(FaultAndOperationFilter.format(of(1, 2, 3, 7, 9, 10))).isEqualTo("1-3,7,9-10");
+        assertThat(FaultAndOperationFilter.parse("faults", "1-3,7,9-10")).isEqualTo(of(1, 2, 3, 7, 9, 10));
+        assertThat(FaultAndOperationFilter.parse("faults", "")).isEqualTo(new BitSet());
+        assertThat(FaultAndOperationFilter.parse("faults", FaultAndOperationFilter.format(null)))
+                .isNull();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"x", "3-1", "-1", "1,,2", "1-", "9999999"})
     void aPlanRefusesMalformedNumbersAndNamesTheField(String text) {
-        assertThatThrownBy(() -> Plan.parse("faults", text))
+        assertThatThrownBy(() -> FaultAndOperationFilter.parse("faults", text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("faults: ");
     }

@@ -1,11 +1,11 @@
 package dev.coracle.transport.grpc.internal.bundles;
 
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * and deadline. Thread-safe; no future is completed while the lock is held.
  *
  * <p>Commands and queries are sent in batches, called bundles, in their original order within each Raft group. While
- * too many bundles are awaiting a response (see {@link Window}), new commands and queries are queued for the next
+ * too many bundles are awaiting a response (see {@link RequestSendWindow}), new commands and queries are queued for the next
  * bundle, so that the leader receives a few large batches instead of many small ones. All other requests are sent
  * without this delay.
  */
@@ -87,10 +87,10 @@ public final class OutgoingCalls {
 
     private final String address;
     private final Link link;
-    private final Timers timers;
-    private final Consumer<Call> onCallEnded;
-    private final Consumer<SentCalls> onFrameEnded = this::forget;
-    private final Burst.Flush flush = this::flush;
+    private final ConnectionScheduler timers;
+    private final Consumer<OutgoingRequest> onCallEnded;
+    private final Consumer<SentRequestBatch> onFrameEnded = this::forget;
+    private final FlushBatcher.Flush flush = this::flush;
 
     /** The number of requests that have not ended. */
     private final AtomicInteger size = new AtomicInteger();
@@ -98,15 +98,15 @@ public final class OutgoingCalls {
     // The following fields are guarded by this. They have two invariants. Every pending request is in the queue
     // "plain", in the queue "bundled", or in a frame in the map "sent". A timeout check is scheduled whenever a request
     // is pending.
-    private final CallQueue plain = new CallQueue(call -> 0);
-    private final CallQueue bundled = new CallQueue(call -> call.clusterId);
+    private final FairRequestQueue plain = new FairRequestQueue(call -> 0);
+    private final FairRequestQueue bundled = new FairRequestQueue(call -> call.clusterId);
 
     /**
-     * The sent frames, keyed by the number of their first request, which is a multiple of {@link Bundle#MAX_REQUESTS}.
+     * The sent frames, keyed by the number of their first request, which is a multiple of {@link RequestBatchCodec#MAX_REQUESTS}.
      */
-    private final Map<Long, SentCalls> sent = new LinkedHashMap<>();
+    private final Map<Long, SentRequestBatch> sent = new LinkedHashMap<>();
 
-    private final Window window = new Window();
+    private final RequestSendWindow window = new RequestSendWindow();
 
     /** The maximum size of a batch of requests (a bundle) in bytes, or 0 if the remote node accepts no bundles. */
     private int maxBundleBytes;
@@ -138,7 +138,7 @@ public final class OutgoingCalls {
     private @Nullable DeadlineCheck nextCheck;
 
     /** Creates an instance for one connection. {@code address} names the node in error messages. */
-    public OutgoingCalls(String address, Link link, Timers timers) {
+    public OutgoingCalls(String address, Link link, ConnectionScheduler timers) {
         this.address = address;
         this.link = link;
         this.timers = timers;
@@ -150,7 +150,7 @@ public final class OutgoingCalls {
 
     /** An upper bound for a request's size in a frame. */
     public static int maxBytes(CallRequest request) {
-        return Call.maxBytes(request);
+        return OutgoingRequest.maxBytes(request);
     }
 
     /**
@@ -171,21 +171,21 @@ public final class OutgoingCalls {
      */
     public @Nullable CompletableFuture<byte[]> add(CallRequest request, long timeoutNanos, boolean inBundle) {
         long nowNanos = timers.nanoTime();
-        Call call;
+        OutgoingRequest call;
         boolean due;
         boolean alone;
         synchronized (this) {
             if (closed) {
                 return null;
             }
-            call = new Call(
+            call = new OutgoingRequest(
                     request, nowNanos + Math.min(timeoutNanos, Long.MAX_VALUE / 4), receivedFrames, onCallEnded);
             checkBy(call.deadlineNanos, nowNanos);
             (inBundle && maxBundleBytes > 0 ? bundled : plain).add(call);
             alone = size.incrementAndGet() == 1 && !batched;
             due = !sending && nextQueue(nowNanos) != null;
         }
-        if (due && !Burst.defer(flush)) {
+        if (due && !FlushBatcher.defer(flush)) {
             // If this is the only request, send it on this thread. Otherwise let another thread send it, which costs a
             // wake-up but lets the following requests share the frame.
             if (alone) {
@@ -244,20 +244,24 @@ public final class OutgoingCalls {
     }
 
     private void sendFrame() {
-        SentCalls frame;
+        SentRequestBatch frame;
         List<CallRequest> requests;
         boolean isBundle;
         synchronized (this) {
             long nowNanos = timers.nanoTime();
-            CallQueue queue = nextQueue(nowNanos);
+            FairRequestQueue queue = nextQueue(nowNanos);
             if (queue == null) {
                 return;
             }
             isBundle = queue.equals(bundled);
             lastWasBundle = isBundle;
-            lastNumber += Bundle.MAX_REQUESTS;
-            frame = new SentCalls(
-                    lastNumber, isBundle, nowNanos, Math.min(queue.size(), Bundle.MAX_REQUESTS), onFrameEnded);
+            lastNumber += RequestBatchCodec.MAX_REQUESTS;
+            frame = new SentRequestBatch(
+                    lastNumber,
+                    isBundle,
+                    nowNanos,
+                    Math.min(queue.size(), RequestBatchCodec.MAX_REQUESTS),
+                    onFrameEnded);
             sent.put(frame.firstNumber, frame);
             requests = frame.fill(queue, isBundle ? maxBundleBytes : CallPart.FRAME_BYTES);
             // Count the bundle as awaiting a response only if it is still in "sent". It has already been removed from
@@ -271,7 +275,7 @@ public final class OutgoingCalls {
         }
     }
 
-    private static List<CallPart> parts(SentCalls frame, List<CallRequest> requests) {
+    private static List<CallPart> parts(SentRequestBatch frame, List<CallRequest> requests) {
         List<CallPart> parts = new ArrayList<>(requests.size());
         for (CallRequest request : requests) {
             parts.add(CallPart.request(frame.firstNumber + parts.size(), CallRequest.CODEC.encode(request)));
@@ -280,7 +284,7 @@ public final class OutgoingCalls {
     }
 
     /** Returns the queue whose requests may be sent now, or null if there is none. */
-    private @Nullable CallQueue nextQueue(long nowNanos) {
+    private @Nullable FairRequestQueue nextQueue(long nowNanos) {
         if (closed || !link.isReady()) {
             return null;
         }
@@ -314,7 +318,7 @@ public final class OutgoingCalls {
         flush();
     }
 
-    private synchronized void forget(SentCalls frame) {
+    private synchronized void forget(SentRequestBatch frame) {
         sent.remove(frame.firstNumber);
         window.remove(frame);
     }
@@ -326,7 +330,7 @@ public final class OutgoingCalls {
         long checked = 0;
         for (CallPart reply : replies) {
             long firstNumber = firstNumberOf(reply);
-            SentCalls frame = firstNumber == checked ? null : sent.get(firstNumber);
+            SentRequestBatch frame = firstNumber == checked ? null : sent.get(firstNumber);
             if (frame != null && !frame.isBundle) {
                 return false;
             }
@@ -336,7 +340,7 @@ public final class OutgoingCalls {
     }
 
     private static long firstNumberOf(CallPart part) {
-        return part.number() - Math.floorMod(part.number(), Bundle.MAX_REQUESTS);
+        return part.number() - Math.floorMod(part.number(), RequestBatchCodec.MAX_REQUESTS);
     }
 
     /**
@@ -344,12 +348,12 @@ public final class OutgoingCalls {
      * runs the application's callbacks. Call {@link #resume} after running the task.
      */
     public Runnable receive(List<CallPart> replies) {
-        @Nullable Call[] calls = new Call[replies.size()];
-        List<@Nullable SentCalls> answered = new ArrayList<>();
+        @Nullable OutgoingRequest[] calls = new OutgoingRequest[replies.size()];
+        List<@Nullable SentRequestBatch> answered = new ArrayList<>();
         synchronized (this) {
             receivedFrames++;
             batched = replies.size() > 1;
-            SentCalls frame = null;
+            SentRequestBatch frame = null;
             for (int i = 0; i < calls.length; i++) {
                 CallPart reply = replies.get(i);
                 long firstNumber = firstNumberOf(reply);
@@ -357,7 +361,8 @@ public final class OutgoingCalls {
                     frame = sent.get(firstNumber);
                     answered.add(frame);
                 }
-                Call call = frame == null || reply.code() == CallPart.WAITING ? null : frame.get(reply.number());
+                OutgoingRequest call =
+                        frame == null || reply.code() == CallPart.WAITING ? null : frame.get(reply.number());
                 if (call != null) {
                     call.replied = true;
                     calls[i] = call;
@@ -370,7 +375,7 @@ public final class OutgoingCalls {
         }
         return () -> {
             for (int i = 0; i < calls.length; i++) {
-                Call call = calls[i];
+                OutgoingRequest call = calls[i];
                 if (call != null) {
                     complete(call, replies.get(i));
                 }
@@ -391,12 +396,12 @@ public final class OutgoingCalls {
         }
     }
 
-    private void complete(Call call, CallPart reply) {
+    private void complete(OutgoingRequest call, CallPart reply) {
         if (reply.isOk()) {
             call.complete(reply.payload());
             return;
         }
-        CallException failure = Statuses.toException(reply.status(), reply.refused(), true, address);
+        CallException failure = GrpcStatusTranslator.toException(reply.status(), reply.refused(), true, address);
         // Retire the connection if it leads to another cluster, unless the node is a multi-group host. A host reports
         // "other cluster" for any group that it does not run, and the connection is still needed for its other groups.
         if (failure.isOtherCluster() && !servesManyGroups) {
@@ -416,7 +421,7 @@ public final class OutgoingCalls {
 
     /** Fails the requests that have no reply, because the connection has ended, and refuses further ones. */
     public void failAll(String reason) {
-        List<Call> unanswered = new ArrayList<>();
+        List<OutgoingRequest> unanswered = new ArrayList<>();
         synchronized (this) {
             closed = true;
             forEach(call -> {
@@ -430,14 +435,15 @@ public final class OutgoingCalls {
     }
 
     /** Fails a request. Returns false if it had already ended. */
-    private boolean fail(Call call, Status status) {
-        return call.completeExceptionally(Statuses.toException(status, false, call.mayHaveArrived(), address));
+    private boolean fail(OutgoingRequest call, Status status) {
+        return call.completeExceptionally(
+                GrpcStatusTranslator.toException(status, false, call.mayHaveArrived(), address));
     }
 
     /** Applies the action to all pending requests. Some completed requests may be included. */
-    private void forEach(Consumer<Call> action) {
+    private void forEach(Consumer<OutgoingRequest> action) {
         sent.values().forEach(frame -> frame.forEach(action));
-        for (CallQueue queue : List.of(plain, bundled)) {
+        for (FairRequestQueue queue : List.of(plain, bundled)) {
             queue.removeEnded();
             queue.forEach(action);
         }
@@ -481,7 +487,7 @@ public final class OutgoingCalls {
         }
 
         private void failOverdue() {
-            List<Call> overdue = new ArrayList<>();
+            List<OutgoingRequest> overdue = new ArrayList<>();
             long frames;
             synchronized (OutgoingCalls.this) {
                 if (!equals(nextCheck)) {
@@ -499,7 +505,7 @@ public final class OutgoingCalls {
                     }
                 });
             }
-            for (Call call : overdue) {
+            for (OutgoingRequest call : overdue) {
                 if (fail(call, Status.DEADLINE_EXCEEDED) && frames == call.framesBefore) {
                     link.onSilence();
                 }

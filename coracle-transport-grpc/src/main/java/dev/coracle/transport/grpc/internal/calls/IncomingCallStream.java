@@ -2,15 +2,15 @@ package dev.coracle.transport.grpc.internal.calls;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.transport.grpc.Connection;
-import dev.coracle.transport.grpc.internal.bundles.BundleReplies;
-import dev.coracle.transport.grpc.internal.bundles.Timers;
+import dev.coracle.transport.grpc.internal.bundles.BatchResponseCollector;
+import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
-import dev.coracle.transport.grpc.internal.support.Watchdog;
+import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -34,14 +34,14 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
      */
     private static final Duration MAX_IDLE = Duration.ofMinutes(5);
 
-    private final Scheduler scheduler;
+    private final SingleThreadScheduler scheduler;
     private final NetworkThreads threads;
     private final RequestDispatcher dispatcher;
-    private final CallService service;
+    private final RpcService service;
     private final int maxFrameBytes;
-    private final Timers timers;
-    private final ServerCall<byte[], Payload> call;
-    private final CallBatcher replies;
+    private final ConnectionScheduler timers;
+    private final ServerCall<byte[], LazilySerializedPayload> call;
+    private final ResponseBatcher replies;
 
     /** The number of requests without a reply. */
     private final AtomicInteger pending = new AtomicInteger();
@@ -49,35 +49,35 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     /** Whether reading is paused until the caller has consumed more replies. */
     private final AtomicBoolean paused = new AtomicBoolean();
 
-    private volatile Watchdog idle;
+    private volatile ProgressWatchdog idle;
 
     /** The largest frame that the caller accepts; 0 until its first frame has arrived. */
     private volatile long callerFrameLimit;
 
     /** Creates a stream that accepts frames of up to {@code maxFrameBytes}. */
     public IncomingCallStream(
-            Scheduler scheduler,
+            SingleThreadScheduler scheduler,
             NetworkThreads threads,
             RequestDispatcher dispatcher,
-            CallService service,
+            RpcService service,
             int maxFrameBytes,
-            ServerCall<byte[], Payload> call) {
+            ServerCall<byte[], LazilySerializedPayload> call) {
         this.scheduler = scheduler;
         this.threads = threads;
         this.dispatcher = dispatcher;
         this.service = service;
         this.maxFrameBytes = maxFrameBytes;
-        timers = new NetworkTimers(threads);
+        timers = new NetworkTaskScheduler(threads);
         this.call = call;
         // Treat a canceled call as writable. The queued replies are then sent to it and discarded, which frees their
         // memory.
-        replies = new CallBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
+        replies = new ResponseBatcher(threads.control, () -> call.isReady() || call.isCancelled(), this::send);
         idle = newWatchdog();
         call.request(1);
     }
 
-    private Watchdog newWatchdog() {
-        return new Watchdog(scheduler, MAX_IDLE, this::onIdle);
+    private ProgressWatchdog newWatchdog() {
+        return new ProgressWatchdog(scheduler, MAX_IDLE, this::onIdle);
     }
 
     private void onIdle() {
@@ -115,7 +115,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
             throw new CodecException("CallParts.part", 0, "the first frame must state the caller's frame limit");
         }
         callerFrameLimit = parts.get(0).number();
-        call.sendMessage(Payload.of(
+        call.sendMessage(LazilySerializedPayload.of(
                 CallPart.CODEC, parts.get(0).isBundle() ? List.of(CallPart.greeting(maxFrameBytes)) : List.of()));
         call.request(1);
     }
@@ -146,7 +146,8 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     private void dispatchBundle(long firstNumber, List<CallRequest> requests) {
         Connection connection = AcceptedConnection.describe(call.getAttributes());
         AcceptedConnection caller = call.getAttributes().get(AcceptedConnection.KEY);
-        BundleReplies bundle = new BundleReplies(firstNumber, requests, timers, parts -> replies.send(parts, true));
+        BatchResponseCollector bundle =
+                new BatchResponseCollector(firstNumber, requests, timers, parts -> replies.send(parts, true));
         CallRequest checked = null;
         RequestDispatcher.Handler handler = service;
         long number = firstNumber;
@@ -161,7 +162,7 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     }
 
     private void send(List<CallPart> frame) {
-        call.sendMessage(Payload.of(
+        call.sendMessage(LazilySerializedPayload.of(
                 CallPart.CODEC,
                 frame,
                 () -> frame.forEach(part -> part.release().run())));
@@ -179,16 +180,17 @@ public final class IncomingCallStream extends ServerCall.Listener<byte[]> {
     private final class PartOutcome implements RequestDispatcher.Outcome {
         private final long number;
         private final int requestBytes;
-        private final @Nullable BundleReplies bundle;
+        private final @Nullable BatchResponseCollector bundle;
 
-        PartOutcome(long number, int requestBytes, @Nullable BundleReplies bundle) {
+        PartOutcome(long number, int requestBytes, @Nullable BatchResponseCollector bundle) {
             this.number = number;
             this.requestBytes = requestBytes;
             this.bundle = bundle;
         }
 
         @Override
-        public void ended(Status status, @Nullable Payload response, boolean refused, Runnable release) {
+        public void ended(
+                Status status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release) {
             dispatcher.release(requestBytes);
             boolean last = pending.decrementAndGet() == 0;
             CallPart reply =

@@ -3,11 +3,11 @@ package dev.coracle.transport.grpc.internal.calls;
 import dev.coracle.codec.CodecException;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
+import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
 import dev.coracle.transport.grpc.internal.port.PendingReplies;
-import dev.coracle.transport.grpc.internal.port.RequestShare;
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
@@ -18,13 +18,13 @@ import org.slf4j.LoggerFactory;
 
 /** A request that arrived over gRPC or in a frame. Applies the port's limits and completes the request exactly once. */
 final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Query {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     private static final AtomicIntegerFieldUpdater<IncomingRequest> ENDED =
             AtomicIntegerFieldUpdater.newUpdater(IncomingRequest.class, "ended");
 
-    private static final AtomicReferenceFieldUpdater<IncomingRequest, @Nullable RequestShare> SHARE =
-            AtomicReferenceFieldUpdater.newUpdater(IncomingRequest.class, RequestShare.class, "share");
+    private static final AtomicReferenceFieldUpdater<IncomingRequest, @Nullable GroupRequestQuota> SHARE =
+            AtomicReferenceFieldUpdater.newUpdater(IncomingRequest.class, GroupRequestQuota.class, "share");
 
     /**
      * The maximum size of a response that is sent without counting against the memory limit for responses. Refusing
@@ -51,7 +51,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
          * Tries to reserve capacity for a request. If {@code reserved} is true, the request may use the capacity that
          * is set aside for members.
          */
-        boolean maybeTake(RequestShare share, int bytes, boolean reserved);
+        boolean maybeTake(GroupRequestQuota share, int bytes, boolean reserved);
     }
 
     private final RequestDispatcher.Handler handler;
@@ -69,7 +69,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
      * The quota of the Raft group that this request is for, or null if none is charged. The request holds
      * {@link #shareBytes} bytes of the quota. The thread that sets this field to null must release those bytes.
      */
-    private volatile @Nullable RequestShare share;
+    private volatile @Nullable GroupRequestQuota share;
 
     private int shareBytes;
 
@@ -130,7 +130,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     @Override
-    public boolean admit(RequestShare newShare, int bytes) {
+    public boolean admit(GroupRequestQuota newShare, int bytes) {
         // If this is a retry, first release the bytes that the previous attempt took from the group's quota, so that
         // the request is not counted twice.
         releaseShare();
@@ -147,7 +147,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     private void releaseShare() {
-        RequestShare taken = share == null ? null : SHARE.getAndSet(this, null);
+        GroupRequestQuota taken = share == null ? null : SHARE.getAndSet(this, null);
         if (taken != null) {
             taken.release(shareBytes);
         }
@@ -169,7 +169,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     @Override
-    public void done(Payload response) {
+    public void done(LazilySerializedPayload response) {
         PendingReplies account = accountFor(response);
         if (account == null) {
             sendUncounted(response);
@@ -182,7 +182,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
     }
 
     @Override
-    public void doneOrRetry(Payload response, Duration timeout) {
+    public void doneOrRetry(LazilySerializedPayload response, Duration timeout) {
         PendingReplies account = accountFor(response);
         if (response.size() > maxResponseBytes) {
             // The response is too large to send. The request was read-only, so it is safe to report it as refused. A
@@ -213,16 +213,16 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
      * Returns the tracker of the caller's queued replies, whose memory limit applies to {@code response}. Returns null
      * if the response is exempt from that limit.
      */
-    private @Nullable PendingReplies accountFor(Payload response) {
+    private @Nullable PendingReplies accountFor(LazilySerializedPayload response) {
         boolean counted = response.size() > UNCOUNTED_BYTES && response.size() <= maxResponseBytes;
         return counted && caller != null ? caller.replies() : null;
     }
 
-    private String tooLarge(Payload response) {
+    private String tooLarge(LazilySerializedPayload response) {
         return "the reply of " + response.size() + " bytes is more than the limit of " + maxResponseBytes;
     }
 
-    private void sendUncounted(Payload response) {
+    private void sendUncounted(LazilySerializedPayload response) {
         if (response.size() > maxResponseBytes) {
             failed(Status.UNKNOWN.withDescription(tooLarge(response)));
         } else {
@@ -230,7 +230,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         }
     }
 
-    private boolean maybeSend(Payload response, PendingReplies account) {
+    private boolean maybeSend(LazilySerializedPayload response, PendingReplies account) {
         Runnable release = account.reserve(response.size(), reserved);
         if (release != null) {
             end(Status.OK, response, false, release);
@@ -260,7 +260,7 @@ final class IncomingRequest implements RequestDispatcher.Reply, PendingReplies.Q
         end(status, null, false, CallPart.NO_RELEASE);
     }
 
-    private void end(Status status, @Nullable Payload response, boolean refused, Runnable release) {
+    private void end(Status status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release) {
         if (!ENDED.compareAndSet(this, 0, 1)) {
             release.run();
             return;

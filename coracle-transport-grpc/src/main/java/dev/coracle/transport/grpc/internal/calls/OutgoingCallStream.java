@@ -6,11 +6,11 @@ import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.support.Watchdog;
+import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
-import dev.coracle.transport.grpc.internal.wire.Payload;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -53,14 +53,14 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     private final int maxFrameBytes;
     private final Runnable onCallEnded;
     private final OutgoingCalls calls;
-    private final FrameFiller filler = new FrameFiller();
+    private final SendBatchingDelay filler = new SendBatchingDelay();
 
     private volatile State state = State.OPENING;
 
     /** Whether the client may open a new stream to the node in place of this one. */
     private volatile boolean replaceable;
 
-    private final Watchdog idle;
+    private final ProgressWatchdog idle;
 
     /**
      * Creates a stream, which connects in {@link #begin}.
@@ -78,11 +78,11 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         this.dialer = dialer;
         this.address = address;
         generation = dialer.generation();
-        this.maxFrameBytes = CallBatcher.frameLimit(maxFrameBytes);
+        this.maxFrameBytes = ResponseBatcher.frameLimit(maxFrameBytes);
         call = dialer.newFramedCall(remote, address, FrameConnection.CALLS, this.maxFrameBytes, Runnable::run);
         this.onCallEnded = onCallEnded;
-        calls = new OutgoingCalls(address, this, new NetworkTimers(threads));
-        idle = new Watchdog(threads.timer, MAX_IDLE, this::retire);
+        calls = new OutgoingCalls(address, this, new NetworkTaskScheduler(threads));
+        idle = new ProgressWatchdog(threads.timer, MAX_IDLE, this::retire);
     }
 
     /**
@@ -92,7 +92,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     void begin() {
         call.start(this, new Metadata());
         call.request(1);
-        call.sendMessage(Payload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
+        call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, List.of(CallPart.greeting(maxFrameBytes))));
     }
 
     /** Whether new requests are accepted. */
@@ -131,7 +131,7 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
     @Override
     public void send(List<CallPart> frame) {
         idle.progressed();
-        call.sendMessage(Payload.of(CallPart.CODEC, frame));
+        call.sendMessage(LazilySerializedPayload.of(CallPart.CODEC, frame));
     }
 
     @Override
@@ -219,6 +219,6 @@ final class OutgoingCallStream extends ClientCall.Listener<byte[]> implements Ou
         idle.stop();
         // Use only the text of the closing status, not its code. The code describes the connection, and does not tell
         // whether the requests already sent were executed.
-        threads.control.execute(() -> calls.failAll(Statuses.text(status)));
+        threads.control.execute(() -> calls.failAll(GrpcStatusTranslator.text(status)));
     }
 }

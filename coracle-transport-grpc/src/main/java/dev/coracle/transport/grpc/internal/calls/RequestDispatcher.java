@@ -5,9 +5,9 @@ import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.Connection;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
-import dev.coracle.transport.grpc.internal.port.RequestShare;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
+import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -49,7 +49,7 @@ public final class RequestDispatcher {
     private final int maxRequestBytes;
     private final int maxResponseBytes;
     private final boolean acceptsFrames;
-    private final RequestBudget budget;
+    private final RequestMemoryLimiter budget;
     private final AtomicInteger calls = new AtomicInteger();
     private final IncomingRequest.Shares shares = this::maybeTake;
 
@@ -59,7 +59,11 @@ public final class RequestDispatcher {
      * @param acceptsFrames whether responses carry the {@link #FRAMES} trailer
      */
     public RequestDispatcher(
-            int maxCalls, int maxRequestBytes, int maxResponseBytes, boolean acceptsFrames, RequestBudget budget) {
+            int maxCalls,
+            int maxRequestBytes,
+            int maxResponseBytes,
+            boolean acceptsFrames,
+            RequestMemoryLimiter budget) {
         this.budget = budget;
         this.acceptsFrames = acceptsFrames;
         this.maxCalls = maxCalls;
@@ -87,15 +91,15 @@ public final class RequestDispatcher {
          *
          * @return false if the request has been refused
          */
-        boolean admit(RequestShare share, int bytes);
+        boolean admit(GroupRequestQuota share, int bytes);
 
-        void done(Payload response);
+        void done(LazilySerializedPayload response);
 
         /**
          * Completes a query with the given response. If too many responses are waiting to be written, this response may
          * be discarded and the query run again later; see {@link CallHandler.Responder#answerOrRepeat}.
          */
-        void doneOrRetry(Payload response, Duration timeout);
+        void doneOrRetry(LazilySerializedPayload response, Duration timeout);
 
         /**
          * Signals that the response may take a long time, so that the other responses in its batch need not wait for
@@ -129,25 +133,25 @@ public final class RequestDispatcher {
          * @param refused whether the request was certainly not executed
          * @param release must be run once, when the reply has been written to the socket or discarded
          */
-        void ended(Status status, @Nullable Payload response, boolean refused, Runnable release);
+        void ended(Status status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release);
 
         /** Called when the handler signals that the response may take a long time. */
         default void waits() {}
     }
 
     /** Wraps a handler as a gRPC method that enforces the request size limit. */
-    public ServerCallHandler<byte[], Payload> method(Handler handler) {
+    public ServerCallHandler<byte[], LazilySerializedPayload> method(Handler handler) {
         return anySize(limited(handler));
     }
 
     /**
-     * Wraps a handler like {@link #method}, and also enforces the memory limit of the server's {@link RequestBudget}.
+     * Wraps a handler like {@link #method}, and also enforces the memory limit of the server's {@link RequestMemoryLimiter}.
      * The returned gRPC method must run on the event loop. On another thread the call could start late, and until then
      * gRPC would buffer its bytes without reporting them to the budget.
      *
      * @param executor runs the handler
      */
-    public ServerCallHandler<byte[], Payload> budgeted(Handler handler, Executor executor) {
+    public ServerCallHandler<byte[], LazilySerializedPayload> budgeted(Handler handler, Executor executor) {
         return unary(limited(handler), executor, true);
     }
 
@@ -186,7 +190,7 @@ public final class RequestDispatcher {
                 handler, connection, caller, pending > maxCalls ? tooMany : null, shares, maxResponseBytes, outcome);
     }
 
-    private boolean maybeTake(RequestShare share, int bytes, boolean reserved) {
+    private boolean maybeTake(GroupRequestQuota share, int bytes, boolean reserved) {
         long limit = reserved ? maxCallsWithReserve : maxCalls;
         return share.maybeTake(bytes, limit - calls.get(), limit, budget.freeBytes(), budget.maxBytes());
     }
@@ -210,11 +214,12 @@ public final class RequestDispatcher {
      * Wraps a handler as a gRPC method that is exempt from this dispatcher's request size limit. The gRPC server's own
      * message size limit still applies.
      */
-    public ServerCallHandler<byte[], Payload> anySize(Handler handler) {
+    public ServerCallHandler<byte[], LazilySerializedPayload> anySize(Handler handler) {
         return unary(handler, Runnable::run, false);
     }
 
-    private ServerCallHandler<byte[], Payload> unary(Handler handler, Executor executor, boolean budgeted) {
+    private ServerCallHandler<byte[], LazilySerializedPayload> unary(
+            Handler handler, Executor executor, boolean budgeted) {
         return (call, headers) -> {
             int pending = calls.incrementAndGet();
             if (pending > maxCallsWithReserve || headers.containsKey(BUSY)) {
@@ -224,7 +229,7 @@ public final class RequestDispatcher {
             }
             UnaryCall listener = new UnaryCall(call, handler, executor, pending);
             if (budgeted) {
-                RequestBudget.limitCurrentCall(() -> listener.incoming.refused(TOO_MANY_BYTES));
+                RequestMemoryLimiter.limitCurrentCall(() -> listener.incoming.refused(TOO_MANY_BYTES));
             }
             // Ask for two messages, so that a second request is detected as an error.
             call.request(2);
@@ -239,7 +244,7 @@ public final class RequestDispatcher {
     }
 
     private final class UnaryCall extends ServerCall.Listener<byte[]> {
-        private final ServerCall<byte[], Payload> call;
+        private final ServerCall<byte[], LazilySerializedPayload> call;
         private final IncomingRequest incoming;
         private final Executor executor;
 
@@ -249,7 +254,7 @@ public final class RequestDispatcher {
         private volatile byte @Nullable [] request;
         private boolean extraRequest;
 
-        UnaryCall(ServerCall<byte[], Payload> call, Handler handler, Executor executor, int pending) {
+        UnaryCall(ServerCall<byte[], LazilySerializedPayload> call, Handler handler, Executor executor, int pending) {
             this.executor = executor;
             this.call = call;
             Attributes attributes = call.getAttributes();
@@ -284,7 +289,7 @@ public final class RequestDispatcher {
             }
         }
 
-        private void end(Status status, @Nullable Payload response, boolean refused, Runnable release) {
+        private void end(Status status, @Nullable LazilySerializedPayload response, boolean refused, Runnable release) {
             var unused = released.thenRun(release);
             if (released.isDone()) {
                 return;

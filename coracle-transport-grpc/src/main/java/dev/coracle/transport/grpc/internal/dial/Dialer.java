@@ -1,15 +1,15 @@
 package dev.coracle.transport.grpc.internal.dial;
 
-import dev.coracle.node.transport.HostLookups;
+import dev.coracle.node.transport.AsyncDnsResolver;
 import dev.coracle.node.transport.HostPort;
-import dev.coracle.node.transport.Waiting;
+import dev.coracle.node.transport.TerminationWaiter;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
-import dev.coracle.transport.grpc.internal.frames.FrameTls;
+import dev.coracle.transport.grpc.internal.frames.FrameConnectionTls;
 import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
-import dev.coracle.transport.grpc.internal.frames.SharedSocket;
+import dev.coracle.transport.grpc.internal.frames.ThreadSafeSocketChannel;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.tls.HostCheck;
-import dev.coracle.transport.grpc.internal.tls.TlsGuard;
+import dev.coracle.transport.grpc.internal.tls.LenientHostNameVerifier;
+import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
@@ -80,7 +80,7 @@ public final class Dialer {
 
     private final NetworkThreads threads;
     private final ChannelCredentials credentials;
-    private final @Nullable FrameTls tls;
+    private final @Nullable FrameConnectionTls tls;
     private final int maxFrameBytes;
     private final int maxConnections;
     private final Map<String, ManagedChannel> byAddress = new LinkedHashMap<>(16, 0.75f, true);
@@ -104,7 +104,7 @@ public final class Dialer {
 
     public Dialer(ChannelCredentials credentials, NetworkThreads threads, int maxFrameBytes, int maxConnections) {
         this.credentials = credentials;
-        tls = FrameTls.of(credentials);
+        tls = FrameConnectionTls.of(credentials);
         this.maxFrameBytes = maxFrameBytes;
         this.maxConnections = maxConnections;
         this.threads = threads;
@@ -190,7 +190,7 @@ public final class Dialer {
 
     /** Returns the IP addresses that a new connection to the given {@code host:port} address would try. */
     synchronized CompletableFuture<List<InetAddress>> resolve(String address) {
-        return HostLookups.SYSTEM.find(redirected.getOrDefault(
+        return AsyncDnsResolver.SYSTEM.find(redirected.getOrDefault(
                 address, HostPort.parse(address, "address").host()));
     }
 
@@ -231,15 +231,15 @@ public final class Dialer {
     public void connect(SocketAddress address, HostPort named, FrameConnection connection) {
         new Bootstrap()
                 .group(threads.eventLoops)
-                .channelFactory(() -> ifOpen(SharedSocket::new))
+                .channelFactory(() -> ifOpen(ThreadSafeSocketChannel::new))
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-                .handler(new ChannelInitializer<SharedSocket>() {
+                .handler(new ChannelInitializer<ThreadSafeSocketChannel>() {
                     @Override
-                    protected void initChannel(SharedSocket channel) {
+                    protected void initChannel(ThreadSafeSocketChannel channel) {
                         if (tls != null) {
                             SslHandler handler = tls.newClientHandler(named);
-                            channel.pipeline().addLast(handler, new TlsGuard(handler, tls.revocable, null));
-                            HostCheck.maybeInstall(channel.pipeline(), credentials, named);
+                            channel.pipeline().addLast(handler, new TlsConnectionMonitor(handler, tls.revocable, null));
+                            LenientHostNameVerifier.maybeInstall(channel.pipeline(), credentials, named);
                         }
                         channel.pipeline().addLast(connection);
                     }
@@ -273,7 +273,7 @@ public final class Dialer {
                         named, redirected.getOrDefault(address, named.host()), credentials)
                 .channelFactory(() -> newGrpcSocket(named))
                 .eventLoopGroup(threads.eventLoops)
-                .intercept(ROOT_CONTEXT, new LinkageWatch(threads))
+                .intercept(ROOT_CONTEXT, new LinkageErrorInterceptor(threads))
                 .executor(threads.control)
                 .offloadExecutor(threads.control)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
@@ -295,9 +295,9 @@ public final class Dialer {
     private NioSocketChannel newGrpcSocket(HostPort named) {
         NioSocketChannel socket = ifOpen(NioSocketChannel::new);
         if (tls != null) {
-            socket.pipeline().addLast(TlsGuard.installer(tls.revocable, null));
+            socket.pipeline().addLast(TlsConnectionMonitor.installer(tls.revocable, null));
         }
-        HostCheck.maybeInstall(socket.pipeline(), credentials, named);
+        LenientHostNameVerifier.maybeInstall(socket.pipeline(), credentials, named);
         return socket;
     }
 
@@ -321,7 +321,7 @@ public final class Dialer {
             all.addAll(byAddress.values());
         }
         all.forEach(ManagedChannel::shutdownNow);
-        Waiting.upTo(timeoutMillis, (time, unit) -> {
+        TerminationWaiter.upTo(timeoutMillis, (time, unit) -> {
             for (ManagedChannel channel : all) {
                 channel.awaitTermination(time, unit);
             }

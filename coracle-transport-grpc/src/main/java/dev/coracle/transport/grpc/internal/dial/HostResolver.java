@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.dial;
 
-import dev.coracle.node.transport.HostLookups;
+import dev.coracle.node.transport.AsyncDnsResolver;
 import dev.coracle.node.transport.HostPort;
 import io.grpc.ChannelCredentials;
 import io.grpc.EquivalentAddressGroup;
@@ -75,7 +75,7 @@ final class HostResolver extends NameResolver {
     @Override
     public void refresh() {
         if (lookup.isDone()) {
-            lookup = HostLookups.SYSTEM.find(location);
+            lookup = AsyncDnsResolver.SYSTEM.find(location);
             var unused = lookup.thenAccept(this::resolved);
         }
     }

@@ -1,10 +1,10 @@
 package dev.coracle.transport.grpc.internal.frames;
 
 import com.google.protobuf.CodedOutputStream;
-import dev.coracle.transport.grpc.internal.support.CallerThreads;
-import dev.coracle.transport.grpc.internal.support.Logs;
-import dev.coracle.transport.grpc.internal.tls.TlsFailures;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.support.ClassLoaderLeakGuard;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * everything.
  */
 public final class FrameConnection extends ChannelInboundHandlerAdapter {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     /** The preface of a message stream: the protocol's name and the number of the service. */
     public static final byte[] PREFACE = "Coracle\1".getBytes(StandardCharsets.US_ASCII);
@@ -133,7 +133,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Buffers the outgoing bytes until the socket is connected. Null once it is connected. */
     private @Nullable ByteBuf beforeConnect;
 
-    private @Nullable SharedSocket socket;
+    private @Nullable ThreadSafeSocketChannel socket;
 
     /** Whether TLS is used, so that only the event loop may write. */
     private boolean encrypted;
@@ -186,7 +186,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Allows one more incoming message to be delivered to the receiver. Thread-safe. */
     void request() {
         requested.incrementAndGet();
-        SharedSocket channel = awaitsDemand ? socket() : null;
+        ThreadSafeSocketChannel channel = awaitsDemand ? socket() : null;
         if (channel != null && channel.eventLoop().inEventLoop()) {
             deliver();
         } else if (channel != null) {
@@ -203,7 +203,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      * Runs a task on the channel's event loop. Returns false if the loop has terminated, in which case the connection
      * has ended too.
      */
-    private static boolean onEventLoop(SharedSocket channel, Runnable task) {
+    private static boolean onEventLoop(ThreadSafeSocketChannel channel, Runnable task) {
         try {
             channel.eventLoop().execute(task);
             return true;
@@ -219,7 +219,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     }
 
     /** Sends a frame, or discards it if the connection is closed. Thread-safe. */
-    void send(byte kind, Payload payload) {
+    void send(byte kind, LazilySerializedPayload payload) {
         boolean pending;
         synchronized (this) {
             pending = !closed && write(HEADER_BYTES + payload.size(), frame -> encode(kind, payload, frame), payload);
@@ -229,7 +229,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private static void encode(byte kind, Payload payload, ByteBuffer frame) {
+    private static void encode(byte kind, LazilySerializedPayload payload, ByteBuffer frame) {
         frame.put(kind).putInt(payload.size());
         try {
             CodedOutputStream out = CodedOutputStream.newInstance(frame);
@@ -245,7 +245,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      * socket with unread input would reset it, and could lose data already sent. Thread-safe.
      */
     synchronized void finish() {
-        SharedSocket channel = socket;
+        ThreadSafeSocketChannel channel = socket;
         if (channel != null && !closed) {
             closed = true;
             onEventLoop(
@@ -284,14 +284,14 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Closes the socket and drops the undelivered frames. */
     private void closeSocket() {
         undelivered.clear();
-        SharedSocket channel = socket();
+        ThreadSafeSocketChannel channel = socket();
         if (channel != null) {
             var unused = channel.close();
         }
         deliver();
     }
 
-    private synchronized @Nullable SharedSocket socket() {
+    private synchronized @Nullable ThreadSafeSocketChannel socket() {
         return socket;
     }
 
@@ -300,16 +300,16 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
      * Returns true if some of the bytes had to be queued for the event loop to write. The event loop then also releases
      * {@code payload}.
      */
-    private boolean write(int size, Consumer<ByteBuffer> content, Payload payload) {
+    private boolean write(int size, Consumer<ByteBuffer> content, LazilySerializedPayload payload) {
         // Large frames use Netty's pooled memory, which creates thread-local caches. To keep those caches off
-        // application threads, CallerThreads moves the write to a helper thread if necessary.
+        // application threads, ClassLoaderLeakGuard moves the write to a helper thread if necessary.
         return size > MAX_REUSED_BYTES
-                ? CallerThreads.call(() -> writeOrQueue(size, content, payload))
+                ? ClassLoaderLeakGuard.call(() -> writeOrQueue(size, content, payload))
                 : writeOrQueue(size, content, payload);
     }
 
-    private boolean writeOrQueue(int size, Consumer<ByteBuffer> content, Payload payload) {
-        SharedSocket channel = socket;
+    private boolean writeOrQueue(int size, Consumer<ByteBuffer> content, LazilySerializedPayload payload) {
+        ThreadSafeSocketChannel channel = socket;
         if (channel == null) {
             ByteBuffer bytes = ByteBuffer.allocate(size);
             content.accept(bytes);
@@ -357,7 +357,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         return ByteBuffer.wrap(buffer, 0, size);
     }
 
-    private void writeRest(SharedSocket channel, ByteBuf rest, Payload payload) {
+    private void writeRest(ThreadSafeSocketChannel channel, ByteBuf rest, LazilySerializedPayload payload) {
         int length = rest.readableBytes();
         channel.writeAndFlush(rest).addListener(done -> {
             if (done.isSuccess()) {
@@ -382,16 +382,16 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         if (context.channel().isActive()) {
-            connected((SharedSocket) context.channel());
+            connected((ThreadSafeSocketChannel) context.channel());
         }
     }
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        connected((SharedSocket) context.channel());
+        connected((ThreadSafeSocketChannel) context.channel());
     }
 
-    private synchronized void connected(SharedSocket newSocket) {
+    private synchronized void connected(ThreadSafeSocketChannel newSocket) {
         socket = newSocket;
         encrypted = newSocket.pipeline().get(SslHandler.class) != null;
         ByteBuf first = beforeConnect;
@@ -399,7 +399,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         if (closed) {
             onEventLoop(newSocket, this::closeSocket);
         } else if (first != null) {
-            write(first.readableBytes(), bytes -> bytes.put(first.nioBuffer()), Payload.EMPTY);
+            write(first.readableBytes(), bytes -> bytes.put(first.nioBuffer()), LazilySerializedPayload.EMPTY);
         }
     }
 
@@ -481,7 +481,7 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
         } finally {
             delivering = false;
         }
-        SharedSocket channel = socket();
+        ThreadSafeSocketChannel channel = socket();
         if (channel != null) {
             channel.config().setAutoRead(undelivered.isEmpty());
         }
@@ -529,7 +529,8 @@ public final class FrameConnection extends ChannelInboundHandlerAdapter {
     /** Reports that the connection failed or could not be established. Called on the event loop. */
     public void failed(Throwable cause) {
         if (closeReason == null) {
-            closeReason = Objects.requireNonNullElse(TlsFailures.describe(cause), String.valueOf(cause.getMessage()));
+            closeReason =
+                    Objects.requireNonNullElse(TlsFailureMessages.describe(cause), String.valueOf(cause.getMessage()));
         }
         close();
         deliver();

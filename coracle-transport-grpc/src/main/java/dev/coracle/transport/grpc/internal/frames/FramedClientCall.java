@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.frames;
 
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -10,7 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Presents the client side of a {@link FrameConnection} as a gRPC call. */
-public final class FramedClientCall extends ClientCall<Payload, byte[]> implements FrameConnection.Receiver {
+public final class FramedClientCall extends ClientCall<LazilySerializedPayload, byte[]>
+        implements FrameConnection.Receiver {
     private final Consumer<FrameConnection> connect;
     private final Executor executor;
     private final FrameConnection connection;
@@ -44,13 +45,13 @@ public final class FramedClientCall extends ClientCall<Payload, byte[]> implemen
     }
 
     @Override
-    public void sendMessage(Payload message) {
+    public void sendMessage(LazilySerializedPayload message) {
         connection.send(FrameConnection.MESSAGE, message);
     }
 
     /** Sends the IP address on which this node listens. */
     public void sendLocation(InetAddress ip) {
-        connection.send(FrameConnection.LOCATION, Payload.of(ip.getAddress()));
+        connection.send(FrameConnection.LOCATION, LazilySerializedPayload.of(ip.getAddress()));
     }
 
     @Override
@@ -60,7 +61,7 @@ public final class FramedClientCall extends ClientCall<Payload, byte[]> implemen
 
     @Override
     public void halfClose() {
-        connection.send(FrameConnection.END, Payload.EMPTY);
+        connection.send(FrameConnection.END, LazilySerializedPayload.EMPTY);
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.frames;
 
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -18,7 +18,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Presents the server side of a {@link FrameConnection} as a gRPC call. */
-public final class FramedServerCall extends ServerCall<byte[], Payload> implements FrameConnection.Receiver {
+public final class FramedServerCall extends ServerCall<byte[], LazilySerializedPayload>
+        implements FrameConnection.Receiver {
     /**
      * A call listener that can decode a message directly from the connection's buffer, on the event loop. The
      * connection can then reuse the buffer instead of copying the message.
@@ -48,7 +49,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
             Attributes attributes,
             int maxFrameBytes,
             Executor executor,
-            Function<ServerCall<byte[], Payload>, Listener<byte[]>> handler) {
+            Function<ServerCall<byte[], LazilySerializedPayload>, Listener<byte[]>> handler) {
         this.attributes = attributes;
         this.executor = executor;
         connection = FrameConnection.accepted(this, maxFrameBytes);
@@ -56,9 +57,9 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     }
 
     /** Encodes a status for the last frame: one byte for the code, then the description. */
-    private static Payload encodeStatus(Status end) {
+    private static LazilySerializedPayload encodeStatus(Status end) {
         String text = end.getDescription() == null ? "" : end.getDescription();
-        return Payload.of(((char) end.getCode().value() + text).getBytes(StandardCharsets.UTF_8));
+        return LazilySerializedPayload.of(((char) end.getCode().value() + text).getBytes(StandardCharsets.UTF_8));
     }
 
     /** Decodes the status in the last frame. */
@@ -83,7 +84,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     }
 
     @Override
-    public void sendMessage(Payload message) {
+    public void sendMessage(LazilySerializedPayload message) {
         connection.send(FrameConnection.MESSAGE, message);
     }
 
@@ -105,7 +106,7 @@ public final class FramedServerCall extends ServerCall<byte[], Payload> implemen
     }
 
     @Override
-    public MethodDescriptor<byte[], Payload> getMethodDescriptor() {
+    public MethodDescriptor<byte[], LazilySerializedPayload> getMethodDescriptor() {
         return GrpcMethods.MESSAGES.server;
     }
 

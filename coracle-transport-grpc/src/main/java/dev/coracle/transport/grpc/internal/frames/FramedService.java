@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.frames;
 
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
 import java.util.concurrent.Executor;
@@ -19,12 +19,12 @@ public record FramedService(
         byte[] preface,
         int maxFrameBytes,
         Supplier<Executor> executors,
-        Function<ServerCall<byte[], Payload>, ServerCall.Listener<byte[]>> handler) {
+        Function<ServerCall<byte[], LazilySerializedPayload>, ServerCall.Listener<byte[]>> handler) {
     /** Creates a service whose callbacks run on the event loops, and so must not block. */
     public FramedService(
             byte[] preface,
             int maxFrameBytes,
-            Function<ServerCall<byte[], Payload>, ServerCall.Listener<byte[]>> handler) {
+            Function<ServerCall<byte[], LazilySerializedPayload>, ServerCall.Listener<byte[]>> handler) {
         this(preface, maxFrameBytes, () -> Runnable::run, handler);
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.local;
 
-import static dev.coracle.node.transport.Checks.present;
-import static dev.coracle.node.transport.Checks.require;
+import static dev.coracle.node.transport.TransportSettingsValidator.present;
+import static dev.coracle.node.transport.TransportSettingsValidator.require;
 
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.Dialect;
@@ -12,8 +12,8 @@ import dev.coracle.transport.grpc.Admission;
 import dev.coracle.transport.grpc.CallHandler;
 import dev.coracle.transport.grpc.RaftServiceHandler;
 import dev.coracle.transport.grpc.TransportListener;
-import dev.coracle.transport.grpc.internal.port.ReplyBudget;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
+import dev.coracle.transport.grpc.internal.port.ReplyMemoryLimiter;
+import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import io.grpc.ChannelCredentials;
 import io.grpc.InsecureChannelCredentials;
@@ -61,8 +61,8 @@ public final class GrpcSettings extends TransportSettings {
     public int maxConnections = 256;
     public int maxIncomingConnections =
             (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION);
-    public ReplyBudget replyBudget = ReplyBudget.PROCESS;
-    public RequestBudget requestBudget = RequestBudget.PROCESS;
+    public ReplyMemoryLimiter replyBudget = ReplyMemoryLimiter.PROCESS;
+    public RequestMemoryLimiter requestBudget = RequestMemoryLimiter.PROCESS;
     public int ioThreads = 2;
     public int grpcThreads;
     public Duration silenceTimeout = Duration.ofSeconds(4);

@@ -6,7 +6,7 @@ import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.RefusalCode;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnection;
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import io.grpc.Attributes;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -94,13 +94,14 @@ public final class PeerAdmission {
         if (handshake.receiver() != config.id) {
             return Verdict.refused(
                     RefusalCode.RECEIVER,
-                    "this is " + Logs.node(config.id) + ", the caller wants " + Logs.node(handshake.receiver()));
+                    "this is " + TransportLogging.node(config.id) + ", the caller wants "
+                            + TransportLogging.node(handshake.receiver()));
         }
         if (handshake.node() == config.id) {
             return Verdict.refused(
                     RefusalCode.INCARNATION,
                     handshake.incarnation() == config.incarnation
-                            ? Logs.node(config.id) + " calls itself"
+                            ? TransportLogging.node(config.id) + " calls itself"
                             : "another node has the id of this one, " + Long.toUnsignedString(config.id));
         }
         return config.admission.admit(handshake, connection);
@@ -124,7 +125,7 @@ public final class PeerAdmission {
     /** Refuses a removed node and accepts any other. */
     public Verdict checkNotRemoved(long node) {
         return removed.containsKey(node)
-                ? Verdict.refused(RefusalCode.REMOVED, Logs.node(node) + " was removed from the cluster")
+                ? Verdict.refused(RefusalCode.REMOVED, TransportLogging.node(node) + " was removed from the cluster")
                 : Verdict.ACCEPTED;
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.port;
 
 import dev.coracle.node.transport.ConnectionLimit;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
@@ -21,13 +21,14 @@ public final class AcceptedConnections extends ServerTransportFilter {
     private record Endpoints(
             @Nullable SocketAddress local, @Nullable SocketAddress remote) {}
 
-    private final ReplyBudget budget;
-    private final Scheduler scheduler;
+    private final ReplyMemoryLimiter budget;
+    private final SingleThreadScheduler scheduler;
     private final Executor handlers;
     private final ConnectionLimit limit;
     private final Map<Endpoints, AcceptedConnection> open = new ConcurrentHashMap<>();
 
-    public AcceptedConnections(int maxConnections, ReplyBudget budget, Scheduler scheduler, Executor handlers) {
+    public AcceptedConnections(
+            int maxConnections, ReplyMemoryLimiter budget, SingleThreadScheduler scheduler, Executor handlers) {
         this.budget = budget;
         this.scheduler = scheduler;
         this.handlers = handlers;

@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.port;
 
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /** An accepted socket that any thread can close, even during its handover from {@link ProtocolDetector} to gRPC. */
 final class AcceptedSocket {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     final SocketChannel raw;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();

@@ -1,6 +1,6 @@
 package dev.coracle.transport.grpc.internal.port;
 
-import dev.coracle.transport.grpc.internal.port.ReplyBudget.Pool;
+import dev.coracle.transport.grpc.internal.port.ReplyMemoryLimiter.Pool;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,7 +39,7 @@ public final class PendingReplies {
         void refuse();
     }
 
-    private final ReplyBudget budget;
+    private final ReplyMemoryLimiter budget;
     private final ScheduledExecutorService timer;
     private final Executor handlers;
     private final Runnable disconnect;
@@ -71,7 +71,7 @@ public final class PendingReplies {
     private boolean watching;
     private boolean closed;
 
-    PendingReplies(ReplyBudget budget, ScheduledExecutorService timer, Executor handlers, Runnable disconnect) {
+    PendingReplies(ReplyMemoryLimiter budget, ScheduledExecutorService timer, Executor handlers, Runnable disconnect) {
         this.budget = budget;
         this.timer = timer;
         this.handlers = handlers;

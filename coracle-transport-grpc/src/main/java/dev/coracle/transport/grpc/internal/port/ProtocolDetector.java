@@ -1,12 +1,12 @@
 package dev.coracle.transport.grpc.internal.port;
 
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
-import dev.coracle.transport.grpc.internal.frames.FrameTls;
+import dev.coracle.transport.grpc.internal.frames.FrameConnectionTls;
 import dev.coracle.transport.grpc.internal.frames.FramedService;
-import dev.coracle.transport.grpc.internal.frames.SharedSocket;
-import dev.coracle.transport.grpc.internal.support.Logs;
-import dev.coracle.transport.grpc.internal.tls.TlsFailures;
-import dev.coracle.transport.grpc.internal.tls.TlsGuard;
+import dev.coracle.transport.grpc.internal.frames.ThreadSafeSocketChannel;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.grpc.internal.tls.TlsConnectionMonitor;
+import dev.coracle.transport.grpc.internal.tls.TlsFailureMessages;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.netty.buffer.ByteBuf;
@@ -39,13 +39,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads the first bytes of each incoming connection, and hands the connection to gRPC or to a {@link FramedService}.
  * Connections with any other protocol, such as those of port scanners, are closed with one warning per host and reason
- * (see {@link LoggedHosts}), whereas gRPC would log a stack trace for each.
+ * (see {@link WarningDeduplicator}), whereas gRPC would log a stack trace for each.
  *
  * <p>For gRPC, the socket is wrapped in a new Netty channel that replays the bytes already read. The original channel
  * cannot be used, because gRPC would not see the start of the connection and would close it.
  */
 public final class ProtocolDetector {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     /** The HTTP/2 connection preface (RFC 9113 §3.4). */
     private static final byte[] HTTP2 = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -59,12 +59,12 @@ public final class ProtocolDetector {
     private final EventLoopGroup eventLoops;
     private final Duration handshakeTimeout;
     private final BooleanSupplier isClosed;
-    private final @Nullable FrameTls tls;
+    private final @Nullable FrameConnectionTls tls;
     private final AcceptedConnections connections;
     private final byte[] grpcPrefix;
     private final List<FramedService> framed;
 
-    private final LoggedHosts loggedHosts = new LoggedHosts();
+    private final WarningDeduplicator loggedHosts = new WarningDeduplicator();
 
     /**
      * Creates a detector for one port.
@@ -79,7 +79,7 @@ public final class ProtocolDetector {
             EventLoopGroup eventLoops,
             Duration handshakeTimeout,
             BooleanSupplier isClosed,
-            @Nullable FrameTls tls,
+            @Nullable FrameConnectionTls tls,
             AcceptedConnections connections,
             boolean encrypted,
             List<FramedService> framed) {
@@ -116,7 +116,7 @@ public final class ProtocolDetector {
     }
 
     private void detect(NioServerSocketChannel server, AcceptedConnection caller) {
-        SharedSocket channel = new SharedSocket(server, caller.socket().raw);
+        ThreadSafeSocketChannel channel = new ThreadSafeSocketChannel(server, caller.socket().raw);
         channel.pipeline().addLast(new PrefaceDecoder(server, caller));
         eventLoops.register(channel).addListener(done -> {
             if (!done.isSuccess()) {
@@ -144,7 +144,7 @@ public final class ProtocolDetector {
     private NioSocketChannel replaying(ByteBuf consumed, NioServerSocketChannel server, AcceptedSocket socket) {
         NioSocketChannel fresh = new NioSocketChannel(server, socket.raw);
         // Use small, fixed read buffers, because gRPC retains slices of them. With Netty's default buffers, 16 KiB of
-        // an incomplete request can retain 1 MiB of memory that RequestBudget does not count.
+        // an incomplete request can retain 1 MiB of memory that RequestMemoryLimiter does not count.
         fresh.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(GRPC_READ_BYTES).maxMessagesPerRead(1));
         fresh.pipeline().addLast(new ChannelInboundHandlerAdapter() {
             @Override
@@ -157,14 +157,14 @@ public final class ProtocolDetector {
             }
         });
         if (tls != null) {
-            fresh.pipeline().addLast(TlsGuard.installer(tls.revocable, tlsLogger(fresh.remoteAddress())));
+            fresh.pipeline().addLast(TlsConnectionMonitor.installer(tls.revocable, tlsLogger(fresh.remoteAddress())));
         }
         return fresh;
     }
 
     private Consumer<Throwable> tlsLogger(@Nullable SocketAddress remote) {
-        return failure ->
-                logClosing(remote, String.valueOf(TlsFailures.describe(failure)), !TlsFailures.isAbandoned(failure));
+        return failure -> logClosing(
+                remote, String.valueOf(TlsFailureMessages.describe(failure)), !TlsFailureMessages.isAbandoned(failure));
     }
 
     private void logClosing(@Nullable SocketAddress remote, String reason, boolean warning) {
@@ -227,7 +227,7 @@ public final class ProtocolDetector {
         @Override
         public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
             // Log only at debug level. The cause is usually a connection reset by a caller that no longer needs it, and
-            // TlsGuard already reports TLS failures.
+            // TlsConnectionMonitor already reports TLS failures.
             LOG.debug("closing a connection from {}: {}", channel.channel().remoteAddress(), cause.toString());
             ChannelFuture unused = channel.close();
         }
@@ -250,16 +250,16 @@ public final class ProtocolDetector {
             SslHandler tlsHandler = channel.pipeline().get(SslHandler.class);
             FramedService service = matchService(in, tlsHandler);
             if (tlsHandler == null && matchesPrefix(in, grpcPrefix)) {
-                if (in.readableBytes() < grpcPrefix.length || (tls != null && !FrameTls.hasFirstRecord(in))) {
+                if (in.readableBytes() < grpcPrefix.length || (tls != null && !FrameConnectionTls.hasFirstRecord(in))) {
                     return;
                 }
                 caller.place().spoke();
                 ByteBuf consumed = Unpooled.copiedBuffer(in);
                 in.skipBytes(in.readableBytes());
-                if (tls != null && !framed.isEmpty() && FrameTls.isAnnouncedIn(consumed)) {
+                if (tls != null && !framed.isEmpty() && FrameConnectionTls.isAnnouncedIn(consumed)) {
                     // Insert a TLS handler before this decoder, which then runs again on the decrypted bytes.
                     SslHandler handler = tls.newServerHandler();
-                    TlsGuard guard = new TlsGuard(
+                    TlsConnectionMonitor guard = new TlsConnectionMonitor(
                             handler, tls.revocable, tlsLogger(channel.channel().remoteAddress()));
                     channel.pipeline().addFirst(handler, guard).fireChannelRead(consumed);
                     return;

@@ -15,13 +15,13 @@ import dev.coracle.transport.grpc.RaftServiceHandler;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
-import dev.coracle.transport.grpc.internal.local.LocalGroups;
+import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
-import dev.coracle.transport.grpc.internal.support.Logs;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
-import dev.coracle.transport.grpc.internal.wire.Payload;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.io.IOException;
@@ -35,13 +35,13 @@ import org.slf4j.LoggerFactory;
  * Serves raftify's gRPC service. Raft messages go to the node, all other requests to the {@link RaftServiceHandler}.
  */
 public final class RaftService {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
     private static final int OFFER_RETRY_MILLIS = 5;
 
     private final GrpcSettings config;
-    private final LocalGroups groups;
-    private final Inbox inbox;
-    private final Scheduler scheduler;
+    private final LocalGroupRegistry groups;
+    private final InboundMessageDispatcher inbox;
+    private final SingleThreadScheduler scheduler;
     private final Executor snapshotExecutor;
     private final PeerAdmission peers;
     private final RequestDispatcher dispatcher;
@@ -49,8 +49,8 @@ public final class RaftService {
 
     public RaftService(
             GrpcSettings config,
-            LocalGroups groups,
-            Scheduler scheduler,
+            LocalGroupRegistry groups,
+            SingleThreadScheduler scheduler,
             Executor snapshotExecutor,
             PeerAdmission peers,
             RequestDispatcher dispatcher) {
@@ -101,7 +101,7 @@ public final class RaftService {
             implements RaftServiceHandler.Reply<R> {
         @Override
         public void done(R response) {
-            reply.done(Payload.of(typed.response(), response));
+            reply.done(LazilySerializedPayload.of(typed.response(), response));
         }
 
         @Override
@@ -137,7 +137,7 @@ public final class RaftService {
 
     private @Nullable Status validate(Message message, Connection connection) {
         if (!inbox.isStarted()) {
-            return Status.UNAVAILABLE.withDescription(Statuses.STARTING);
+            return Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.STARTING);
         }
         Status fault = groups.fault(message, message.from());
         if (fault != null) {
@@ -214,7 +214,7 @@ public final class RaftService {
             LOG.error(
                     "snapshot {} from {}: the snapshot could not be stored",
                     snapshot.index(),
-                    Logs.node(message.from()),
+                    TransportLogging.node(message.from()),
                     e);
             reply.failed(Status.INTERNAL.withDescription("the snapshot could not be stored: " + e));
             return;
@@ -234,14 +234,14 @@ public final class RaftService {
     private void deliver(Message message, RequestDispatcher.Reply reply, long retriesLeft) {
         try {
             if (inbox.offer(message)) {
-                reply.done(Payload.EMPTY);
+                reply.done(LazilySerializedPayload.EMPTY);
             } else if (retriesLeft > 0 && !inbox.isClosed()) {
                 scheduler.later(() -> deliver(message, reply, retriesLeft - 1), OFFER_RETRY_MILLIS);
             } else {
                 reply.refused(Status.RESOURCE_EXHAUSTED.withDescription("the node's queue is full"));
             }
         } catch (RuntimeException e) {
-            LOG.error("the node failed to process a message from {}", Logs.node(message.from()), e);
+            LOG.error("the node failed to process a message from {}", TransportLogging.node(message.from()), e);
             reply.failed(Status.INTERNAL.withDescription("the node failed to process the request: " + e));
         }
     }

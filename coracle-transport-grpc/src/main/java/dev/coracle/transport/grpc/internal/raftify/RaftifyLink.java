@@ -2,12 +2,12 @@ package dev.coracle.transport.grpc.internal.raftify;
 
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.streams.MessageQueue;
 import dev.coracle.transport.grpc.internal.streams.PeerLink;
 import dev.coracle.transport.grpc.internal.streams.SendQueue.Queued;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
-import dev.coracle.transport.grpc.internal.wire.Payload;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
+import dev.coracle.transport.grpc.internal.streams.SingleGroupSendQueue;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -24,11 +24,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftifyLink extends PeerLink {
     private final Dialer dialer;
-    private final MessageQueue messages;
+    private final SingleGroupSendQueue messages;
     private boolean connected;
     private @Nullable PendingSend current;
 
-    public RaftifyLink(GrpcSettings config, MessageQueue messages, Scheduler scheduler, Dialer dialer, long peer) {
+    public RaftifyLink(
+            GrpcSettings config,
+            SingleGroupSendQueue messages,
+            SingleThreadScheduler scheduler,
+            Dialer dialer,
+            long peer) {
         super(config, messages, scheduler, peer);
         this.messages = messages;
         this.dialer = dialer;
@@ -78,14 +83,14 @@ public final class RaftifyLink extends PeerLink {
         }
         ManagedChannel channel = dialer.channel(target);
         long timeoutNanos = config.silenceTimeout.toNanos();
-        ClientCall<Payload, byte[]> call = channel.newCall(
+        ClientCall<LazilySerializedPayload, byte[]> call = channel.newCall(
                 RaftServiceMethods.SEND_MESSAGE.client,
                 CallOptions.DEFAULT.withExecutor(Runnable::run).withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS));
         PendingSend pending = new PendingSend(target, channel, call, next);
         current = pending;
         call.start(pending, new Metadata());
         call.request(2);
-        call.sendMessage(Payload.of(messageCodec, Objects.requireNonNull(next.message())));
+        call.sendMessage(LazilySerializedPayload.of(messageCodec, Objects.requireNonNull(next.message())));
         call.halfClose();
     }
 
@@ -107,7 +112,7 @@ public final class RaftifyLink extends PeerLink {
             }
         } else {
             connected = false;
-            lost(Statuses.text(status));
+            lost(GrpcStatusTranslator.text(status));
         }
     }
 
@@ -115,10 +120,14 @@ public final class RaftifyLink extends PeerLink {
     private final class PendingSend extends ClientCall.Listener<byte[]> {
         final String target;
         final ManagedChannel channel;
-        final ClientCall<Payload, byte[]> call;
+        final ClientCall<LazilySerializedPayload, byte[]> call;
         final Queued queued;
 
-        PendingSend(String target, ManagedChannel channel, ClientCall<Payload, byte[]> call, Queued queued) {
+        PendingSend(
+                String target,
+                ManagedChannel channel,
+                ClientCall<LazilySerializedPayload, byte[]> call,
+                Queued queued) {
             this.target = target;
             this.channel = channel;
             this.call = call;

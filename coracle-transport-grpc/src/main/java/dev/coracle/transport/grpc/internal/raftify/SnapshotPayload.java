@@ -5,7 +5,7 @@ import com.google.protobuf.WireFormat;
 import dev.coracle.codec.MessageCodec;
 import dev.coracle.node.SnapshotStore;
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *   the message's other fields | 9: snapshot, its length | 1: data, its length | the data | 2: metadata
  * </pre>
  */
-final class SnapshotPayload implements Payload {
+final class SnapshotPayload implements LazilySerializedPayload {
     private static final int SNAPSHOT_FIELD = 9;
     private static final int DATA_FIELD = 1;
     private static final int BLOCK_BYTES = 64 << 10;

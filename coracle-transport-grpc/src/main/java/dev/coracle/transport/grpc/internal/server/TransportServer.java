@@ -1,23 +1,23 @@
 package dev.coracle.transport.grpc.internal.server;
 
 import dev.coracle.codec.Dialect;
-import dev.coracle.node.transport.Waiting;
-import dev.coracle.transport.grpc.internal.calls.CallBatcher;
-import dev.coracle.transport.grpc.internal.calls.CallService;
+import dev.coracle.node.transport.TerminationWaiter;
 import dev.coracle.transport.grpc.internal.calls.IncomingCallStream;
 import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
+import dev.coracle.transport.grpc.internal.calls.ResponseBatcher;
+import dev.coracle.transport.grpc.internal.calls.RpcService;
 import dev.coracle.transport.grpc.internal.dial.Dialer;
 import dev.coracle.transport.grpc.internal.frames.FrameConnection;
-import dev.coracle.transport.grpc.internal.frames.FrameTls;
+import dev.coracle.transport.grpc.internal.frames.FrameConnectionTls;
 import dev.coracle.transport.grpc.internal.frames.FramedService;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.local.LocalGroups;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
 import dev.coracle.transport.grpc.internal.port.AcceptedConnections;
 import dev.coracle.transport.grpc.internal.port.ProtocolDetector;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
-import dev.coracle.transport.grpc.internal.raftify.OversizeLogger;
+import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
+import dev.coracle.transport.grpc.internal.raftify.OversizedMessageLogger;
 import dev.coracle.transport.grpc.internal.raftify.RaftService;
 import dev.coracle.transport.grpc.internal.raftify.RaftServiceMethods;
 import dev.coracle.transport.grpc.internal.snapshots.IncomingSnapshots;
@@ -25,10 +25,10 @@ import dev.coracle.transport.grpc.internal.snapshots.SnapshotReceiver;
 import dev.coracle.transport.grpc.internal.snapshots.TransferResources;
 import dev.coracle.transport.grpc.internal.streams.InboundStream;
 import dev.coracle.transport.grpc.internal.streams.InboundStreams;
-import dev.coracle.transport.grpc.internal.support.Libraries;
+import dev.coracle.transport.grpc.internal.support.LibraryCompatibilityCheck;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
 import dev.coracle.transport.grpc.internal.support.SerialExecutor;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import io.grpc.InsecureServerCredentials;
@@ -60,7 +60,7 @@ public final class TransportServer {
     private final Executor snapshotExecutor;
     private final IncomingSnapshots snapshots;
     private final AcceptedConnections connections;
-    private final RequestBudget requestBudget;
+    private final RequestMemoryLimiter requestBudget;
     private final Server server;
 
     public TransportServer(
@@ -68,15 +68,15 @@ public final class TransportServer {
             InetSocketAddress address,
             NetworkThreads threads,
             TransferResources transfers,
-            LocalGroups groups,
+            LocalGroupRegistry groups,
             PeerAdmission admission,
             InboundStreams streams) {
         this.config = config;
         this.threads = threads;
         snapshotExecutor = transfers.disk();
         snapshots = new IncomingSnapshots(config, transfers);
-        Scheduler scheduler = transfers.scheduler();
-        FrameTls tls = FrameTls.of(config.serverCredentials);
+        SingleThreadScheduler scheduler = transfers.scheduler();
+        FrameConnectionTls tls = FrameConnectionTls.of(config.serverCredentials);
         boolean encrypted = !(config.serverCredentials instanceof InsecureServerCredentials);
         // Accept Coracle's own frame protocol, which bypasses gRPC, only if the peers are Coracle nodes (the native
         // dialect). With TLS, that protocol also needs direct access to the certificates. The variable tls is null if
@@ -90,16 +90,16 @@ public final class TransportServer {
                 config.maxFrameBytes - Batch.OVERHEAD_BYTES,
                 acceptsFrames,
                 requestBudget);
-        CallService calls = new CallService(config, groups);
+        RpcService calls = new RpcService(config, groups);
         FramedService messages = new FramedService(
                 FrameConnection.PREFACE,
                 config.maxFrameBytes,
                 call -> new InboundStream(config, groups, scheduler, admission, acceptsFrames, streams, call).begin());
         FramedService requests = new FramedService(
                 FrameConnection.CALLS,
-                CallBatcher.frameLimit(config.maxFrameBytes),
+                ResponseBatcher.frameLimit(config.maxFrameBytes),
                 call -> new IncomingCallStream(
-                        scheduler, threads, dispatcher, calls, CallBatcher.frameLimit(config.maxFrameBytes), call));
+                        scheduler, threads, dispatcher, calls, ResponseBatcher.frameLimit(config.maxFrameBytes), call));
         FramedService chunks = new FramedService(
                 FrameConnection.SNAPSHOT,
                 config.maxFrameBytes,
@@ -134,7 +134,7 @@ public final class TransportServer {
             throw e;
         } catch (LinkageError e) {
             connections.close();
-            throw Libraries.explain(e);
+            throw LibraryCompatibilityCheck.explain(e);
         }
     }
 
@@ -160,7 +160,7 @@ public final class TransportServer {
                 .permitKeepAliveTime(Dialer.KEEP_ALIVE_SECONDS / 2, TimeUnit.SECONDS)
                 .permitKeepAliveWithoutCalls(true);
         if (config.dialect == Dialect.RAFT_RS) {
-            builder.addStreamTracerFactory(new OversizeLogger(config.maxSnapshotMessageBytes));
+            builder.addStreamTracerFactory(new OversizedMessageLogger(config.maxSnapshotMessageBytes));
         }
         return builder.build();
     }
@@ -198,7 +198,7 @@ public final class TransportServer {
 
     /** Waits for the open gRPC calls to finish, and cancels them after the timeout. */
     public void terminate(long timeoutMillis) {
-        Waiting.upTo(timeoutMillis, server::awaitTermination);
+        TerminationWaiter.upTo(timeoutMillis, server::awaitTermination);
         server.shutdownNow();
     }
 
@@ -208,7 +208,7 @@ public final class TransportServer {
     }
 
     /** Discards the incoming snapshots of a closed group. The work is done on the calling thread. */
-    public void dropSnapshots(LocalGroup group) {
+    public void dropSnapshots(LocalGroupRegistration group) {
         snapshots.drop(group);
     }
 

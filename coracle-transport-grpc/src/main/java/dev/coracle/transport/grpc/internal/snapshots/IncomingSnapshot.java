@@ -7,8 +7,8 @@ import dev.coracle.raft.Snapshot;
 import dev.coracle.raft.SnapshotMetadata;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>The lock is held during disk access, so that only the newer of two connections for the same snapshot writes.
  */
 final class IncomingSnapshot {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
     private static final int OFFER_RETRY_MILLIS = 5;
 
     private enum Stage {
@@ -43,7 +43,7 @@ final class IncomingSnapshot {
     }
 
     private final GrpcSettings config;
-    final LocalGroup group;
+    final LocalGroupRegistration group;
     private final TransferResources resources;
     private final Consumer<IncomingSnapshot> onEnd;
     private final long sender;
@@ -87,7 +87,7 @@ final class IncomingSnapshot {
      */
     IncomingSnapshot(
             GrpcSettings config,
-            LocalGroup group,
+            LocalGroupRegistration group,
             TransferResources resources,
             SnapshotHead head,
             Consumer<IncomingSnapshot> onEnd) {

@@ -2,10 +2,10 @@ package dev.coracle.transport.grpc.internal.snapshots;
 
 import dev.coracle.node.StorageException;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
@@ -61,7 +61,7 @@ public final class IncomingSnapshots {
      *     snapshot
      */
     @Nullable
-    Attachment begin(LocalGroup group, SnapshotHead head, SnapshotReceiver source)
+    Attachment begin(LocalGroupRegistration group, SnapshotHead head, SnapshotReceiver source)
             throws StorageException, StatusException {
         while (true) {
             IncomingSnapshot snapshot = findOrAdd(group, head, source);
@@ -84,8 +84,8 @@ public final class IncomingSnapshots {
         }
     }
 
-    private @Nullable IncomingSnapshot findOrAdd(LocalGroup group, SnapshotHead head, SnapshotReceiver source)
-            throws StatusException {
+    private @Nullable IncomingSnapshot findOrAdd(
+            LocalGroupRegistration group, SnapshotHead head, SnapshotReceiver source) throws StatusException {
         List<IncomingSnapshot> outdated;
         IncomingSnapshot added;
         synchronized (this) {
@@ -102,7 +102,9 @@ public final class IncomingSnapshots {
                 }
             }
             if (closed || group.inbox.isClosed()) {
-                throw Status.UNAVAILABLE.withDescription(Statuses.CLOSING).asException();
+                throw Status.UNAVAILABLE
+                        .withDescription(GrpcStatusTranslator.CLOSING)
+                        .asException();
             }
             outdated = outdatedBy(group, head);
             if (transfers.size() - outdated.size() >= config.maxIncomingSnapshots) {
@@ -123,7 +125,7 @@ public final class IncomingSnapshots {
         return added;
     }
 
-    private List<IncomingSnapshot> outdatedBy(LocalGroup group, SnapshotHead head) {
+    private List<IncomingSnapshot> outdatedBy(LocalGroupRegistration group, SnapshotHead head) {
         List<IncomingSnapshot> outdated = new ArrayList<>();
         List<IncomingSnapshot> others = new ArrayList<>();
         for (IncomingSnapshot transfer : transfers) {
@@ -177,7 +179,7 @@ public final class IncomingSnapshots {
     }
 
     /** Drops the transfers of a group whose inbox was closed. Waits while one of them writes to the disk. */
-    public void drop(LocalGroup group) {
+    public void drop(LocalGroupRegistration group) {
         abortIf(transfer -> transfer.group.equals(group));
     }
 
@@ -194,6 +196,6 @@ public final class IncomingSnapshots {
         synchronized (this) {
             chosen = transfers.stream().filter(concerned).toList();
         }
-        chosen.forEach(transfer -> transfer.abort(Status.UNAVAILABLE.withDescription(Statuses.CLOSING)));
+        chosen.forEach(transfer -> transfer.abort(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.CLOSING)));
     }
 }

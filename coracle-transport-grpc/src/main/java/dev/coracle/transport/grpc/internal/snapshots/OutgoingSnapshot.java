@@ -5,8 +5,8 @@ import dev.coracle.node.StorageException;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.Snapshot;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import java.io.IOException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -19,13 +19,13 @@ import org.slf4j.LoggerFactory;
  * snapshot stays open, and therefore readable, until the transfer ends. The result is reported exactly once.
  */
 public abstract class OutgoingSnapshot {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
     private static final long STORAGE_PAUSE_MILLIS = 1_000;
 
     protected final GrpcSettings config;
     protected final TransferResources resources;
     protected final Message.InstallSnapshot message;
-    final LocalGroup group;
+    final LocalGroupRegistration group;
     private final Supplier<@Nullable String> address;
     private volatile Consumer<Boolean> onEnd = failed -> {};
 
@@ -50,7 +50,7 @@ public abstract class OutgoingSnapshot {
     protected OutgoingSnapshot(
             GrpcSettings config,
             TransferResources resources,
-            LocalGroup group,
+            LocalGroupRegistration group,
             Message.InstallSnapshot message,
             Supplier<@Nullable String> address) {
         this.config = config;

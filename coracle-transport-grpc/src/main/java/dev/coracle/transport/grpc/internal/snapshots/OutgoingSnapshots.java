@@ -1,9 +1,9 @@
 package dev.coracle.transport.grpc.internal.snapshots;
 
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.local.Inbox;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.support.Logs;
+import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  * that one slow host cannot block the transfers to all others.
  */
 public final class OutgoingSnapshots {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
-    private record Key(LocalGroup group, long peer) {
+    private record Key(LocalGroupRegistration group, long peer) {
         Key(OutgoingSnapshot snapshot) {
             this(snapshot.group, snapshot.message.to());
         }
@@ -43,7 +43,7 @@ public final class OutgoingSnapshots {
     /** Starts or queues a transfer, or reports its failure if another one to the same peer is in progress. */
     public void send(OutgoingSnapshot snapshot) {
         Message.InstallSnapshot message = snapshot.message;
-        Inbox inbox = snapshot.group.inbox;
+        InboundMessageDispatcher inbox = snapshot.group.inbox;
         snapshot.onEnd(failed -> {
             ended(snapshot);
             inbox.snapshotStatus(message.to(), failed);
@@ -113,7 +113,7 @@ public final class OutgoingSnapshots {
     }
 
     /** Cancels the transfers of a group. */
-    public void cancel(LocalGroup group, String reason) {
+    public void cancel(LocalGroupRegistration group, String reason) {
         cancelIf(snapshot -> snapshot.group.equals(group), reason);
     }
 

@@ -7,17 +7,17 @@ import dev.coracle.raft.MessageType;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.local.LocalGroups;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
-import dev.coracle.transport.grpc.internal.support.Logs;
-import dev.coracle.transport.grpc.internal.support.Watchdog;
+import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -34,15 +34,15 @@ import org.slf4j.LoggerFactory;
  * arrives, on the threads that may block on the disk.
  */
 public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     private final GrpcSettings config;
-    private final LocalGroups groups;
+    private final LocalGroupRegistry groups;
     private final TransferResources resources;
     private final PeerAdmission admission;
     private final IncomingSnapshots snapshots;
-    private final ServerCall<byte[], Payload> call;
-    private volatile Watchdog watchdog;
+    private final ServerCall<byte[], LazilySerializedPayload> call;
+    private volatile ProgressWatchdog watchdog;
 
     /**
      * Whether the gRPC call has been closed. Replies and the final status are sent only while holding this object's
@@ -65,11 +65,11 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     public SnapshotReceiver(
             GrpcSettings config,
-            LocalGroups groups,
+            LocalGroupRegistry groups,
             TransferResources resources,
             PeerAdmission admission,
             IncomingSnapshots snapshots,
-            ServerCall<byte[], Payload> call) {
+            ServerCall<byte[], LazilySerializedPayload> call) {
         this.config = config;
         this.groups = groups;
         this.resources = resources;
@@ -79,8 +79,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         watchdog = watch(config.snapshotStallTimeout);
     }
 
-    private Watchdog watch(Duration limit) {
-        return new Watchdog(resources.scheduler(), limit, () -> {
+    private ProgressWatchdog watch(Duration limit) {
+        return new ProgressWatchdog(resources.scheduler(), limit, () -> {
             Status stall = Status.DEADLINE_EXCEEDED.withDescription("no progress for " + limit.toMillis() + " ms");
             IncomingSnapshot transfer = snapshot;
             if (resuming && transfer != null) {
@@ -164,7 +164,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
      */
     private void storageFailed(StorageException failure) {
         SnapshotHead opened = head;
-        if (opened == null || opened.group() == LocalGroup.ROOT) {
+        if (opened == null || opened.group() == LocalGroupRegistration.ROOT) {
             config.listener.storageFailed(failure);
         } else {
             LOG.error("a snapshot of group {} could not be stored", Long.toUnsignedString(opened.group()), failure);
@@ -173,7 +173,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
 
     private void open(SnapshotHead newHead) throws StorageException, StatusException {
         if (!groups.root.inbox.isStarted()) {
-            fail(Status.UNAVAILABLE.withDescription(Statuses.STARTING));
+            fail(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.STARTING));
             return;
         }
         Verdict verdict = admission.checkHandshake(newHead.handshake(), call.getAttributes());
@@ -191,7 +191,8 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
     }
 
     private void attach(SnapshotHead opened) throws StorageException, StatusException {
-        LocalGroup group = opened.group() == LocalGroup.ROOT ? groups.root : groups.running(opened.group());
+        LocalGroupRegistration group =
+                opened.group() == LocalGroupRegistration.ROOT ? groups.root : groups.running(opened.group());
         if (group == null || group.member != opened.message().to()) {
             fail(Status.NOT_FOUND.withDescription(
                     "member " + Long.toUnsignedString(opened.message().to()) + " of group "
@@ -206,7 +207,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
         resuming = begin.held().heldBytes() > 0;
         // Extend the timeout in proportion to the data already received. When resuming, a sender that runs an older
         // release first rereads that data, and sends nothing in the meantime.
-        watchAnew(SlowDisk.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
+        watchAnew(SlowDiskTimeouts.allowFor(begin.held().heldBytes(), config.snapshotStallTimeout));
         send(begin.held());
         if (ended) {
             // The gRPC call ended while retry() was running. Its cleanup may have run before this receiver had the
@@ -257,7 +258,7 @@ public final class SnapshotReceiver extends ServerCall.Listener<byte[]> {
                 headersSent = true;
                 call.sendHeaders(new Metadata());
             }
-            call.sendMessage(Payload.of(SnapshotReply.CODEC, held));
+            call.sendMessage(LazilySerializedPayload.of(SnapshotReply.CODEC, held));
         }
     }
 

@@ -1,7 +1,7 @@
 package dev.coracle.transport.grpc.internal.snapshots;
 
-import dev.coracle.transport.grpc.internal.support.Scheduler;
-import dev.coracle.transport.grpc.internal.support.Throttle;
+import dev.coracle.transport.grpc.internal.support.BandwidthLimiter;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
 import java.util.concurrent.Executor;
 
 /**
@@ -10,4 +10,4 @@ import java.util.concurrent.Executor;
  *
  * @param disk the executor for tasks that may block on disk I/O
  */
-public record TransferResources(Executor disk, Scheduler scheduler, Throttle throttle) {}
+public record TransferResources(Executor disk, SingleThreadScheduler scheduler, BandwidthLimiter throttle) {}

@@ -2,25 +2,25 @@ package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.codec.Codec;
 import dev.coracle.codec.CodecException;
-import dev.coracle.node.transport.Burst;
+import dev.coracle.node.transport.FlushBatcher;
 import dev.coracle.raft.Message;
 import dev.coracle.raft.MessageType;
 import dev.coracle.transport.grpc.Handshake;
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.frames.FramedServerCall;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.Inbox;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
-import dev.coracle.transport.grpc.internal.local.LocalGroups;
+import dev.coracle.transport.grpc.internal.local.InboundMessageDispatcher;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
-import dev.coracle.transport.grpc.internal.support.Logs;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
-import dev.coracle.transport.grpc.internal.wire.Batches;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
-import dev.coracle.transport.grpc.internal.wire.Payload;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import dev.coracle.transport.grpc.internal.wire.MultiGroupBatchCodec;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -42,22 +42,22 @@ import org.slf4j.LoggerFactory;
  * are dropped instead.
  */
 public final class InboundStream {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     private static final int KEEPALIVES_PER_TIMEOUT = 4;
     private static final int FIRST_RETRY_MILLIS = 1;
     private static final int MAX_RETRY_MILLIS = 16;
 
     private final GrpcSettings config;
-    private final LocalGroups groups;
-    private final Inbox inbox;
-    private final Scheduler scheduler;
+    private final LocalGroupRegistry groups;
+    private final InboundMessageDispatcher inbox;
+    private final SingleThreadScheduler scheduler;
     private final PeerAdmission admission;
     private final boolean acceptsFrames;
     private final InboundStreams streams;
     private final Codec<Batch> batchCodec;
-    private final Batches hostCodec;
-    private final ServerCall<byte[], Payload> call;
+    private final MultiGroupBatchCodec hostCodec;
+    private final ServerCall<byte[], LazilySerializedPayload> call;
     private final SynchronizationContext serial;
 
     /**
@@ -74,12 +74,12 @@ public final class InboundStream {
 
     public InboundStream(
             GrpcSettings config,
-            LocalGroups groups,
-            Scheduler scheduler,
+            LocalGroupRegistry groups,
+            SingleThreadScheduler scheduler,
             PeerAdmission admission,
             boolean acceptsFrames,
             InboundStreams streams,
-            ServerCall<byte[], Payload> call) {
+            ServerCall<byte[], LazilySerializedPayload> call) {
         this.config = config;
         this.groups = groups;
         this.inbox = groups.root.inbox;
@@ -89,8 +89,8 @@ public final class InboundStream {
         this.streams = streams;
         this.call = call;
         batchCodec = new Batch.Format(config.messageCodec(), config.maxFrameMessages);
-        hostCodec = new Batches(config.messageCodec(), config.maxFrameMessages);
-        serial = SerialContexts.create(
+        hostCodec = new MultiGroupBatchCodec(config.messageCodec(), config.maxFrameMessages);
+        serial = SynchronizationContextFactory.create(
                 config,
                 "a peer's stream",
                 () -> end(Status.INTERNAL.withDescription("the node failed to process the stream")));
@@ -167,7 +167,7 @@ public final class InboundStream {
 
     private void onHandshake(Handshake received) {
         if (!inbox.isStarted()) {
-            end(Status.UNAVAILABLE.withDescription(Statuses.STARTING));
+            end(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.STARTING));
             return;
         }
         Verdict verdict = admission.checkHandshake(received, call.getAttributes());
@@ -193,7 +193,7 @@ public final class InboundStream {
     }
 
     private void sendVerdict(Verdict verdict) {
-        call.sendMessage(Payload.of(
+        call.sendMessage(LazilySerializedPayload.of(
                 HandshakeReply.CODEC,
                 new HandshakeReply(verdict, config.incarnation, acceptsFrames ? HandshakeReply.SNAPSHOTS : 0)));
     }
@@ -252,12 +252,12 @@ public final class InboundStream {
         }
         // Deliver all batches in one Burst, which defers flushing until the end, so that the responses of all groups
         // are sent in one frame.
-        Burst.runUnwatched(batches.size(), () -> batches.forEach(this::offerOrDrop));
+        FlushBatcher.runUnwatched(batches.size(), () -> batches.forEach(this::offerOrDrop));
         call.request(1);
     }
 
     private void offerOrDrop(Batch batch) {
-        LocalGroup group = groups.running(batch.group());
+        LocalGroupRegistration group = groups.running(batch.group());
         if (group == null) {
             return;
         }
@@ -328,7 +328,7 @@ public final class InboundStream {
             return;
         }
         if (status.getCode() == Status.Code.INVALID_ARGUMENT && handshake != null) {
-            LOG.warn("closing the stream of {}: {}", Logs.node(handshake.node()), status.getDescription());
+            LOG.warn("closing the stream of {}: {}", TransportLogging.node(handshake.node()), status.getDescription());
         }
         cleanUp();
         call.close(status, new Metadata());

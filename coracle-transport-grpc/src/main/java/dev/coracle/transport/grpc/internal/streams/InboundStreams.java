@@ -2,8 +2,8 @@ package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.local.PeerAdmission;
-import dev.coracle.transport.grpc.internal.support.Logs;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import io.grpc.Status;
 import java.net.InetAddress;
 import java.util.Map;
@@ -28,7 +28,7 @@ public final class InboundStreams {
     void opened(long node, InboundStream stream) {
         InboundStream older = streams.put(node, stream);
         if (older != null) {
-            older.close(Status.ABORTED.withDescription(Logs.node(node) + " opened a newer stream"));
+            older.close(Status.ABORTED.withDescription(TransportLogging.node(node) + " opened a newer stream"));
         }
         // The peer may have been removed from the cluster since its handshake was accepted, so check again. There is no
         // race: a removal first marks the peer as removed and then looks for its stream, so either the removal or this
@@ -59,6 +59,7 @@ public final class InboundStreams {
     }
 
     public void closeAll() {
-        streams.values().forEach(stream -> stream.close(Status.UNAVAILABLE.withDescription(Statuses.CLOSING)));
+        streams.values()
+                .forEach(stream -> stream.close(Status.UNAVAILABLE.withDescription(GrpcStatusTranslator.CLOSING)));
     }
 }

@@ -3,12 +3,12 @@ package dev.coracle.transport.grpc.internal.streams;
 import dev.coracle.codec.Codec;
 import dev.coracle.raft.Message;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.support.Backoff;
-import dev.coracle.transport.grpc.internal.support.Logs;
-import dev.coracle.transport.grpc.internal.support.Scheduler;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
 import dev.coracle.transport.grpc.internal.wire.Batch;
-import dev.coracle.transport.grpc.internal.wire.Statuses;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
 import io.grpc.SynchronizationContext;
 import java.net.SocketAddress;
 import java.util.HashSet;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * {@link #serial}, one task at a time, on whichever thread submits the task.
  */
 public abstract class PeerLink {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     /**
      * The number of failed connection attempts after which an outage is logged as a warning, even if the peer shut down
@@ -48,7 +48,7 @@ public abstract class PeerLink {
 
     protected final GrpcSettings config;
 
-    final Scheduler scheduler;
+    final SingleThreadScheduler scheduler;
     protected final Codec<Message> messageCodec;
     final long peer;
     protected final SynchronizationContext serial;
@@ -73,13 +73,14 @@ public abstract class PeerLink {
     private final Set<String> loggedReasons = new HashSet<>();
 
     @SuppressWarnings("this-escape") // Safe: this::restart runs only after a task fails, and none has started.
-    protected PeerLink(GrpcSettings config, SendQueue queue, Scheduler scheduler, long peer) {
+    protected PeerLink(GrpcSettings config, SendQueue queue, SingleThreadScheduler scheduler, long peer) {
         this.config = config;
         this.queue = queue;
         this.scheduler = scheduler;
         this.peer = peer;
         messageCodec = config.messageCodec();
-        serial = SerialContexts.create(config, "the link to " + Logs.node(peer), this::restart);
+        serial = SynchronizationContextFactory.create(
+                config, "the link to " + TransportLogging.node(peer), this::restart);
         backoff = new Backoff(config::nextRandom);
         maxMessageBytes = config.maxFrameBytes - Batch.OVERHEAD_BYTES;
     }
@@ -109,7 +110,7 @@ public abstract class PeerLink {
      * Queues a message for the next flush, and returns true if it is the first message since the last flush. Called
      * only by the node's event loop.
      */
-    public final boolean send(LocalGroup group, Message message) {
+    public final boolean send(LocalGroupRegistration group, Message message) {
         int size = messageCodec.sizeOf(message);
         if (size > maxMessageBytes) {
             LOG.error(
@@ -128,7 +129,7 @@ public abstract class PeerLink {
      * Queues a note, which is a small message that is not part of Raft, in the same way as {@link #send}. The note is
      * dropped silently if the queue is full.
      */
-    public final boolean sendNote(LocalGroup group, long to, byte[] note) {
+    public final boolean sendNote(LocalGroupRegistration group, long to, byte[] note) {
         return queue.add(group, new SendQueue.Queued(to, null, note, note.length));
     }
 
@@ -142,7 +143,7 @@ public abstract class PeerLink {
     }
 
     /** Discards the send queue's state for a group that has been closed; see {@link SendQueue#forget}. */
-    public final void forget(LocalGroup group) {
+    public final void forget(LocalGroupRegistration group) {
         queue.forget(group);
     }
 
@@ -196,8 +197,8 @@ public abstract class PeerLink {
             return;
         }
         if (loggedConnected) {
-            outage = reason.equals(Statuses.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
-            LOG.info("{} at {}: disconnected: {}", Logs.node(peer), address, reason);
+            outage = reason.equals(GrpcStatusTranslator.CLOSING) ? Outage.SHUT_DOWN : Outage.UNEXPECTED;
+            LOG.info("{} at {}: disconnected: {}", TransportLogging.node(peer), address, reason);
             config.listener.disconnected(peer);
         } else {
             unreachable(reason);
@@ -227,14 +228,15 @@ public abstract class PeerLink {
         if (failedAttempts == 1) {
             config.listener.disconnected(peer);
         }
-        boolean isNewReason =
-                !reason.equals(Statuses.STARTING) && loggedReasons.size() < MAX_REASONS && loggedReasons.add(reason);
+        boolean isNewReason = !reason.equals(GrpcStatusTranslator.STARTING)
+                && loggedReasons.size() < MAX_REASONS
+                && loggedReasons.add(reason);
         if (outage == Outage.UNEXPECTED ? isNewReason : failedAttempts == ATTEMPTS_BEFORE_WARNING) {
-            LOG.warn("{} at {}: cannot be reached: {}", Logs.node(peer), address, reason);
+            LOG.warn("{} at {}: cannot be reached: {}", TransportLogging.node(peer), address, reason);
         } else if (outage == Outage.NEVER_CONNECTED && isNewReason) {
-            LOG.info("{} at {}: cannot be reached yet: {}", Logs.node(peer), address, reason);
+            LOG.info("{} at {}: cannot be reached yet: {}", TransportLogging.node(peer), address, reason);
         } else {
-            LOG.debug("{} at {}: cannot be reached: {}", Logs.node(peer), address, reason);
+            LOG.debug("{} at {}: cannot be reached: {}", TransportLogging.node(peer), address, reason);
         }
     }
 
@@ -243,7 +245,7 @@ public abstract class PeerLink {
         if (!loggedConnected) {
             loggedConnected = true;
             failedAttempts = 0;
-            LOG.info("{} at {}: connected", Logs.node(peer), address);
+            LOG.info("{} at {}: connected", TransportLogging.node(peer), address);
         }
     }
 

@@ -1,9 +1,9 @@
 package dev.coracle.transport.grpc.internal.streams;
 
 import dev.coracle.raft.Message;
-import dev.coracle.transport.grpc.internal.local.LocalGroup;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
 import dev.coracle.transport.grpc.internal.wire.Batch;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +28,10 @@ public interface SendQueue {
      *
      * @return true if the item was added and is the first since the last call of {@link #handOver}
      */
-    boolean add(LocalGroup group, Queued item);
+    boolean add(LocalGroupRegistration group, Queued item);
 
     /** Reports to the group's local node that a message for the member {@code to} was dropped without being queued. */
-    void reject(LocalGroup group, long to);
+    void reject(LocalGroupRegistration group, long to);
 
     /**
      * Called after one or more calls of {@code add}. Returns a task that makes the added items available for sending.
@@ -42,7 +42,7 @@ public interface SendQueue {
     boolean isEmpty();
 
     /** Removes as many items as one frame holds, and at least one. */
-    Payload nextFrame();
+    LazilySerializedPayload nextFrame();
 
     /** Drops all items. */
     void clear();
@@ -63,5 +63,5 @@ public interface SendQueue {
      * Releases this queue's state for a group that has been closed. Items that the group has already queued are still
      * sent. Thread-safe.
      */
-    default void forget(LocalGroup group) {}
+    default void forget(LocalGroupRegistration group) {}
 }

@@ -1,8 +1,8 @@
 package dev.coracle.transport.grpc.internal.support;
 
-import dev.coracle.node.transport.Burst;
-import dev.coracle.node.transport.DaemonThreads;
-import dev.coracle.node.transport.Waiting;
+import dev.coracle.node.transport.DaemonThreadFactory;
+import dev.coracle.node.transport.FlushBatcher;
+import dev.coracle.node.transport.TerminationWaiter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class NetworkThreads {
      * The pool that sends frames and completes failed or timed-out calls. It never runs code that may block: request
      * handlers, callers' codecs or DNS lookups.
      */
-    public final ThreadPoolExecutor control = DaemonThreads.pool("coracle-call-control", CONTROL_THREADS);
+    public final ThreadPoolExecutor control = DaemonThreadFactory.pool("coracle-call-control", CONTROL_THREADS);
 
     /**
      * Whether the futures of batched requests are completed directly on the network event loops, rather than on the
@@ -54,7 +54,7 @@ public final class NetworkThreads {
     private final List<ThreadPoolExecutor> pools;
 
     /** Fires the deadlines of requests. Its thread starts with the first task. */
-    public final Scheduler timer = new Scheduler("coracle-call-timer");
+    public final SingleThreadScheduler timer = new SingleThreadScheduler("coracle-call-timer");
 
     private volatile Consumer<Throwable> errorListener = error -> {};
 
@@ -65,9 +65,9 @@ public final class NetworkThreads {
     private volatile @Nullable IllegalStateException linkageFailure;
 
     private NetworkThreads(int ioThreads, int grpcThreads, boolean serving, int callThreads) {
-        Libraries.prepare(serving);
-        handlers = DaemonThreads.pool("coracle-call", callThreads);
-        replies = DaemonThreads.pool("coracle-call-answer", callThreads);
+        LibraryCompatibilityCheck.prepare(serving);
+        handlers = DaemonThreadFactory.pool("coracle-call", callThreads);
+        replies = DaemonThreadFactory.pool("coracle-call-answer", callThreads);
         pools = List.of(handlers, replies, control);
         eventLoops = newEventLoops("coracle-net", ioThreads);
         grpcLoops = grpcThreads == 0 ? eventLoops : newEventLoops("coracle-net-grpc", grpcThreads);
@@ -89,7 +89,7 @@ public final class NetworkThreads {
      */
     @SuppressWarnings("deprecation")
     public static EventLoopGroup newEventLoops(String name, int threads) {
-        return new NioEventLoopGroup(threads, DaemonThreads.named(name));
+        return new NioEventLoopGroup(threads, DaemonThreadFactory.named(name));
     }
 
     /**
@@ -113,9 +113,9 @@ public final class NetworkThreads {
      * first such failure is recorded, and reported to the error listener.
      */
     public void checkLinkage(@Nullable Throwable failure) {
-        Throwable error = Libraries.linkageErrorIn(failure);
+        Throwable error = LibraryCompatibilityCheck.linkageErrorIn(failure);
         if (error != null && linkageFailure == null) {
-            IllegalStateException explained = Libraries.explain(error);
+            IllegalStateException explained = LibraryCompatibilityCheck.explain(error);
             linkageFailure = explained;
             control.execute(() -> errorListener.accept(explained));
         }
@@ -138,13 +138,13 @@ public final class NetworkThreads {
     public void handle(@Nullable Executor pool, int items, Runnable work, Runnable afterwards) {
         if (pool != null) {
             pool.execute(() -> {
-                Burst.run(items, work);
+                FlushBatcher.run(items, work);
                 afterwards.run();
             });
             return;
         }
         try {
-            Burst.runUnwatched(Math.max(2, items), work);
+            FlushBatcher.runUnwatched(Math.max(2, items), work);
             afterwards.run();
         } catch (Error e) {
             errorListener.accept(e);
@@ -162,13 +162,14 @@ public final class NetworkThreads {
     /** Stops all threads. */
     public void close(long timeoutMillis) {
         pools.forEach(ThreadPoolExecutor::shutdown);
-        pools.forEach(pool -> Waiting.upTo(timeoutMillis / pools.size(), pool::awaitTermination));
+        pools.forEach(pool -> TerminationWaiter.upTo(timeoutMillis / pools.size(), pool::awaitTermination));
         List<EventLoopGroup> groups =
                 Stream.of(eventLoops, grpcLoops).distinct().toList();
         for (EventLoopGroup group : groups) {
             Future<?> unused = group.shutdownGracefully(0, timeoutMillis, TimeUnit.MILLISECONDS);
         }
-        groups.forEach(group -> Waiting.upTo(timeoutMillis / groups.size(), group.terminationFuture()::await));
+        groups.forEach(
+                group -> TerminationWaiter.upTo(timeoutMillis / groups.size(), group.terminationFuture()::await));
         // Run the remaining timeout tasks now, so that all pending calls fail. A call is still pending here if, for
         // example, the thread that should deliver its reply is blocked.
         List.copyOf(timer.getQueue()).forEach(Runnable::run);

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs tasks one at a time, in submission order, on the threads of another executor. */
 public final class SerialExecutor implements Executor {
-    private static final Logger LOG = LoggerFactory.getLogger(Logs.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
 
     private final Executor threads;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param refused whether the node refused the request without executing it
  * @param text the description of a failure
  * @param payload an encoded {@link CallRequest}, or the bytes of the response
- * @param bundle the requests of a {@link Bundle}, which are sent instead of the payload
+ * @param bundle the requests of a {@link RequestBatchCodec}, which are sent instead of the payload
  * @param release a callback that runs when the part has been written to the socket or discarded; it is not transmitted
  */
 public record CallPart(
@@ -39,7 +39,7 @@ public record CallPart(
     public static final int FRAME_BYTES = 48 << 10;
 
     /**
-     * The {@code code} of a part that carries a {@link Bundle} (a batch of requests). The responses to those requests
+     * The {@code code} of a part that carries a {@link RequestBatchCodec} (a batch of requests). The responses to those requests
      * are numbered consecutively, starting with this part's {@code number}.
      */
     public static final int BUNDLE = 1;
@@ -131,7 +131,7 @@ public record CallPart(
             out.string(4, part.text);
             out.bytes(5, part.payload);
             if (!part.bundle.isEmpty()) {
-                out.message(5, Bundle.CODEC, part.bundle);
+                out.message(5, RequestBatchCodec.CODEC, part.bundle);
             }
         }
 
@@ -153,7 +153,7 @@ public record CallPart(
                         // BUNDLE has the same numeric value as gRPC's status CANCELLED. A CANCELLED response has no
                         // payload, so a payload with this code is always a bundle.
                         if (code == BUNDLE) {
-                            bundle = in.message(Bundle.CODEC, "CallPart.payload");
+                            bundle = in.message(RequestBatchCodec.CODEC, "CallPart.payload");
                         } else {
                             payload = in.bytes("CallPart.payload");
                         }

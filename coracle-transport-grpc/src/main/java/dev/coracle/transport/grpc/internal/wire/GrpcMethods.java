@@ -16,7 +16,7 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The descriptors of Coracle's gRPC methods. They send a {@link Payload} and receive raw bytes. Handlers decode the
+ * The descriptors of Coracle's gRPC methods. They send a {@link LazilySerializedPayload} and receive raw bytes. Handlers decode the
  * bytes themselves, so that a malformed message gets an error reply instead of being logged by gRPC.
  */
 public final class GrpcMethods {
@@ -43,8 +43,8 @@ public final class GrpcMethods {
 
     /** The client's and the server's descriptor of one method. */
     public static final class Method {
-        public final MethodDescriptor<Payload, byte[]> client;
-        public final MethodDescriptor<byte[], Payload> server;
+        public final MethodDescriptor<LazilySerializedPayload, byte[]> client;
+        public final MethodDescriptor<byte[], LazilySerializedPayload> server;
 
         public Method(String service, String name, MethodType type) {
             String fullName = MethodDescriptor.generateFullMethodName(service, name);
@@ -59,14 +59,14 @@ public final class GrpcMethods {
         }
     }
 
-    private static final class PayloadMarshaller implements MethodDescriptor.Marshaller<Payload> {
+    private static final class PayloadMarshaller implements MethodDescriptor.Marshaller<LazilySerializedPayload> {
         @Override
-        public InputStream stream(Payload payload) {
+        public InputStream stream(LazilySerializedPayload payload) {
             return new PayloadStream(payload);
         }
 
         @Override
-        public Payload parse(InputStream stream) {
+        public LazilySerializedPayload parse(InputStream stream) {
             throw Check.unreachable("payloads are only sent");
         }
     }
@@ -102,11 +102,11 @@ public final class GrpcMethods {
     private static final class PayloadStream extends InputStream implements Drainable, KnownLength {
         private static final int BUFFER_BYTES = 4096;
 
-        private final Payload payload;
+        private final LazilySerializedPayload payload;
         private @Nullable ByteArrayInputStream rest;
         private boolean drained;
 
-        PayloadStream(Payload payload) {
+        PayloadStream(LazilySerializedPayload payload) {
             this.payload = payload;
         }
 

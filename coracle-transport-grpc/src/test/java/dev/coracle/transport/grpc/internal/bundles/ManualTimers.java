@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Timers whose time passes only when a test says so. */
-final class ManualTimers implements Timers {
+final class ManualTimers implements ConnectionScheduler {
     private record Task(long dueNanos, Runnable action) {}
 
     private final List<Task> tasks = new ArrayList<>();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.coracle.codec.CodecException;
 import dev.coracle.raft.Bytes;
 import dev.coracle.transport.grpc.CallException;
-import dev.coracle.transport.grpc.internal.wire.Bundle;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import dev.coracle.transport.grpc.internal.wire.RequestBatchCodec;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -329,8 +329,10 @@ class OutgoingCallsTest {
                 new CallRequest(7, 2, 20, Bytes.of((byte) 2), "store"),
                 new CallRequest(8, 2, 5, Bytes.of((byte) 3)));
         String written = "0a19080710021a0573746f72652205080512010122050814120102" + "0a0b0808100222050805120103";
-        assertThat(HexFormat.of().formatHex(Bundle.CODEC.encode(requests))).isEqualTo(written);
-        assertThat(Bundle.CODEC.decode(HexFormat.of().parseHex(written))).isEqualTo(requests);
+        assertThat(HexFormat.of().formatHex(RequestBatchCodec.CODEC.encode(requests)))
+                .isEqualTo(written);
+        assertThat(RequestBatchCodec.CODEC.decode(HexFormat.of().parseHex(written)))
+                .isEqualTo(requests);
     }
 
     @ParameterizedTest
@@ -376,7 +378,7 @@ class OutgoingCallsTest {
         long[] groups = new long[1000];
         Arrays.fill(groups, 7);
         groups[999] = 8;
-        sendTogether(1, CallQueue.TURN_BYTES / 4, groups);
+        sendTogether(1, FairRequestQueue.TURN_BYTES / 4, groups);
         assertThat(frames.get(0)).startsWith(1, 2, 3, 4, 1000, 5);
     }
 
@@ -391,7 +393,7 @@ class OutgoingCallsTest {
         sendTogether(20, 1, 8, 8, 8);
         sendTogether(30, 1, 7);
         assertThat(numbers).doesNotContainKey(30);
-        timers.pass(Window.OVERDUE_NANOS);
+        timers.pass(RequestSendWindow.OVERDUE_NANOS);
         answer(30);
 
         sendTogether(40, 1, 8, 8, 8);
@@ -408,8 +410,9 @@ class OutgoingCallsTest {
 
     @Test
     void aBundleWithTooManyRequestsIsMalformed() {
-        byte[] bytes = Bundle.CODEC.encode(Collections.nCopies(1025, new CallRequest(7, 2, 5, Bytes.EMPTY)));
-        assertThatThrownBy(() -> Bundle.CODEC.decode(bytes)).hasMessageContaining("more than 1024 in one bundle");
+        byte[] bytes = RequestBatchCodec.CODEC.encode(Collections.nCopies(1025, new CallRequest(7, 2, 5, Bytes.EMPTY)));
+        assertThatThrownBy(() -> RequestBatchCodec.CODEC.decode(bytes))
+                .hasMessageContaining("more than 1024 in one bundle");
     }
 
     @Test

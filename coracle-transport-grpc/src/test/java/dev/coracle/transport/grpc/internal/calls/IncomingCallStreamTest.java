@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.coracle.codec.CodecException;
 import dev.coracle.transport.grpc.internal.local.GrpcSettings;
-import dev.coracle.transport.grpc.internal.local.LocalGroups;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
+import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
 import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.CallPart;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -26,7 +26,7 @@ class IncomingCallStreamTest {
     private final NetworkThreads threads = NetworkThreads.ofNode(1, 0, false);
 
     /** The connection, which notes for how many frames it is asked. */
-    private static final class Asked extends ServerCall<byte[], Payload> {
+    private static final class Asked extends ServerCall<byte[], LazilySerializedPayload> {
         volatile int frames;
         volatile boolean ready = true;
 
@@ -44,7 +44,7 @@ class IncomingCallStreamTest {
         public void sendHeaders(Metadata headers) {}
 
         @Override
-        public void sendMessage(Payload message) {}
+        public void sendMessage(LazilySerializedPayload message) {}
 
         @Override
         public void close(Status status, Metadata trailers) {}
@@ -55,7 +55,7 @@ class IncomingCallStreamTest {
         }
 
         @Override
-        public MethodDescriptor<byte[], Payload> getMethodDescriptor() {
+        public MethodDescriptor<byte[], LazilySerializedPayload> getMethodDescriptor() {
             return GrpcMethods.MESSAGES.server;
         }
 
@@ -83,8 +83,8 @@ class IncomingCallStreamTest {
         IncomingCallStream calls = new IncomingCallStream(
                 threads.timer,
                 threads,
-                new RequestDispatcher(10, 100, 100, true, RequestBudget.PROCESS),
-                new CallService(config, new LocalGroups(config)),
+                new RequestDispatcher(10, 100, 100, true, RequestMemoryLimiter.PROCESS),
+                new RpcService(config, new LocalGroupRegistry(config)),
                 1 << 20,
                 connection);
         calls.onMessage(frame(1 << 20));

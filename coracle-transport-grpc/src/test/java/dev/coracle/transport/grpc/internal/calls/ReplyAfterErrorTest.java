@@ -14,7 +14,7 @@ class ReplyAfterErrorTest {
     @ValueSource(booleans = {false, true})
     void anErrorInOneFrameDoesNotStopTheNext(boolean alone) {
         AtomicInteger frames = new AtomicInteger();
-        CallBatcher batcher = new CallBatcher(Runnable::run, () -> true, frame -> {
+        ResponseBatcher batcher = new ResponseBatcher(Runnable::run, () -> true, frame -> {
             if (frames.incrementAndGet() == 1) {
                 throw new OutOfMemoryError("on purpose");
             }

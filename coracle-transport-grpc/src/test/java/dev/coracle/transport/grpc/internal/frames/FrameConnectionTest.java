@@ -24,7 +24,7 @@ import dev.coracle.transport.grpc.internal.support.NetworkThreads;
 import dev.coracle.transport.grpc.internal.wire.Batch;
 import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.Attributes;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ServerCall;
@@ -198,9 +198,9 @@ public class FrameConnectionTest {
                 @Override
                 public void onFrame(byte kind, byte[] bytes) {
                     // On the network's thread, while another one sends and is done.
-                    CompletableFuture.runAsync(() -> connection[0].send((byte) 11, Payload.EMPTY))
+                    CompletableFuture.runAsync(() -> connection[0].send((byte) 11, LazilySerializedPayload.EMPTY))
                             .join();
-                    connection[0].send((byte) 12, Payload.EMPTY);
+                    connection[0].send((byte) 12, LazilySerializedPayload.EMPTY);
                 }
 
                 @Override
@@ -217,7 +217,7 @@ public class FrameConnectionTest {
                 DataInputStream in = new DataInputStream(socket.getInputStream());
                 assertThat(in.readNBytes(FrameConnection.PREFACE.length)).isEqualTo(FrameConnection.PREFACE);
                 // More than the socket takes as long as nobody reads.
-                connection[0].send((byte) 10, Payload.of(new byte[length]));
+                connection[0].send((byte) 10, LazilySerializedPayload.of(new byte[length]));
                 socket.getOutputStream().write(new byte[] {FrameConnection.END, 0, 0, 0, 0});
                 for (int kind = 10; kind <= 12; kind++) {
                     assertThat(in.readByte()).isEqualTo((byte) kind);
@@ -234,7 +234,7 @@ public class FrameConnectionTest {
         FrameConnection connection = new FramedServerCall(
                         Attributes.EMPTY, 100, Runnable::run, call -> new ServerCall.Listener<>() {})
                 .connection;
-        SharedSocket channel = new SharedSocket();
+        ThreadSafeSocketChannel channel = new ThreadSafeSocketChannel();
         channel.pipeline().addLast(new ChannelOutboundHandlerAdapter() {
             @Override
             public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
@@ -250,8 +250,8 @@ public class FrameConnectionTest {
                     .submit(() -> {
                         channel.pipeline().addLast(connection);
                         // More than the socket takes, so that the rest is left to Netty.
-                        connection.send(FrameConnection.MESSAGE, Payload.of(new byte[1 << 24]));
-                        connection.send(FrameConnection.MESSAGE, Payload.of(new byte[] {7}));
+                        connection.send(FrameConnection.MESSAGE, LazilySerializedPayload.of(new byte[1 << 24]));
+                        connection.send(FrameConnection.MESSAGE, LazilySerializedPayload.of(new byte[] {7}));
                     })
                     .sync();
             try (Socket socket = server.accept()) {

@@ -15,7 +15,7 @@ class PendingRepliesTest {
 
     private final EmbeddedChannel clock = new EmbeddedChannel();
     private final List<String> events = new ArrayList<>();
-    private final ReplyBudget budget = new ReplyBudget(10 * MEBIBYTE);
+    private final ReplyMemoryLimiter budget = new ReplyMemoryLimiter(10 * MEBIBYTE);
     private final PendingReplies answers =
             new PendingReplies(budget, clock.eventLoop(), Runnable::run, () -> events.add("disconnected"));
 

@@ -41,8 +41,8 @@ import dev.coracle.transport.grpc.RaftServiceClient;
 import dev.coracle.transport.grpc.RaftServiceHandler;
 import dev.coracle.transport.grpc.RawPeer;
 import dev.coracle.transport.grpc.internal.calls.RequestDispatcher;
-import dev.coracle.transport.grpc.internal.port.RequestBudget;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.port.RequestMemoryLimiter;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
@@ -223,7 +223,7 @@ class RaftServiceTest {
     @MethodSource("calls")
     void theClientWritesAndReadsRaftifysBytes(Golden golden) throws Exception {
         BlockingQueue<byte[]> requests = new LinkedBlockingQueue<>();
-        RequestDispatcher unary = new RequestDispatcher(10, 1 << 20, 1 << 20, false, RequestBudget.PROCESS);
+        RequestDispatcher unary = new RequestDispatcher(10, 1 << 20, 1 << 20, false, RequestMemoryLimiter.PROCESS);
         Server raftify = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), InsecureServerCredentials.create())
                 .directExecutor()
@@ -232,7 +232,7 @@ class RaftServiceTest {
                                 RaftServiceMethods.unary(golden.method).server,
                                 unary.method((bytes, connection, reply) -> {
                                     requests.add(bytes);
-                                    reply.done(Payload.of(HEX.parseHex(golden.response)));
+                                    reply.done(LazilySerializedPayload.of(HEX.parseHex(golden.response)));
                                 }))
                         .build())
                 .build()
@@ -278,7 +278,7 @@ class RaftServiceTest {
             Arrays.fill(data, (byte) size);
             snapshots.put(TransportContract.METADATA, data);
             Message.InstallSnapshot message = TransportContract.install(2, 1);
-            Payload payload = new SnapshotPayload(
+            LazilySerializedPayload payload = new SnapshotPayload(
                     RaftRsCodec.INSTANCE, message, snapshots.open(0, TransportContract.METADATA.id()));
             byte[] bytes = new byte[payload.size()];
             CodedOutputStream out = CodedOutputStream.newInstance(bytes);

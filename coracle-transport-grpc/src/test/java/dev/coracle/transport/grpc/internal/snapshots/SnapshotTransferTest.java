@@ -26,7 +26,7 @@ import dev.coracle.transport.grpc.Verdict;
 import dev.coracle.transport.grpc.internal.frames.FrameConnectionTest;
 import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
 import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
-import dev.coracle.transport.grpc.internal.wire.Payload;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
 import dev.coracle.transport.grpc.internal.wire.SnapshotChunk;
 import dev.coracle.transport.grpc.internal.wire.SnapshotHead;
 import dev.coracle.transport.grpc.internal.wire.SnapshotReply;
@@ -104,7 +104,7 @@ class SnapshotTransferTest {
         opened.add(peer);
         Handshake handshake = new Handshake(Handshake.VERSION, CLUSTER, 0, from, incarnation, 2, "");
         Message message = new Message.InstallSnapshot(from, 2, term, Snapshot.of(metadata));
-        return peer.send(Payload.of(HEADS, new SnapshotHead(handshake, message, size)));
+        return peer.send(LazilySerializedPayload.of(HEADS, new SnapshotHead(handshake, message, size)));
     }
 
     private RawPeer announce(GrpcTransport to, long size) {
@@ -115,12 +115,12 @@ class SnapshotTransferTest {
         return new SnapshotMetadata(index, 3, ConfState.ofVoters(1L, 2L, 3L));
     }
 
-    private static Payload chunk(long position, byte... data) {
-        return Payload.of(SnapshotChunk.CODEC, SnapshotChunk.of(position, data));
+    private static LazilySerializedPayload chunk(long position, byte... data) {
+        return LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.of(position, data));
     }
 
-    private static Payload end(byte... data) {
-        return Payload.of(SnapshotChunk.CODEC, SnapshotChunk.end(data.length, checksum(data)));
+    private static LazilySerializedPayload end(byte... data) {
+        return LazilySerializedPayload.of(SnapshotChunk.CODEC, SnapshotChunk.end(data.length, checksum(data)));
     }
 
     private static long checksum(byte... data) {

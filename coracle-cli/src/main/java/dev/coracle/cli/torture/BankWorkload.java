@@ -1,0 +1,45 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.HostClient;
+import dev.coracle.examples.bank.Bank;
+import dev.coracle.examples.bank.Customers;
+import dev.coracle.examples.ledger.Ledger;
+import dev.coracle.examples.ledger.Payers;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+
+/** A running bank workload: its accounts are open, and its customers are sending requests. */
+record BankWorkload(Runnable stop, BankWorkload.Audit audit) {
+    private static final int IN_FLIGHT = 2;
+
+    interface Audit {
+        /** Stops the load, checks the balances and the events, and returns the number of bookings. */
+        long run() throws IOException, InterruptedException, ExecutionException;
+    }
+
+    @SuppressWarnings("deprecation") // Only the old Bank tests state machine timers and idempotency keys.
+    static BankWorkload ofMachines(Supplier<HostClient> clients, Path statement)
+            throws InterruptedException, ExecutionException {
+        Bank bank = new Bank(clients.get(), statement);
+        bank.open();
+        Customers customers = bank.serve(IN_FLIGHT);
+        return new BankWorkload(customers::stop, () -> {
+            customers.close();
+            return new Bank(clients.get(), statement).audit();
+        });
+    }
+
+    static BankWorkload ofEntities(HostClient client, Path statement) throws InterruptedException, ExecutionException {
+        Ledger bank = new Ledger(client, statement);
+        bank.open();
+        Payers payers = bank.serve(2 * IN_FLIGHT);
+        payers.setPause(Duration.ofMillis(10));
+        return new BankWorkload(payers::stop, () -> {
+            payers.finish();
+            return bank.audit();
+        });
+    }
+}

@@ -1,0 +1,95 @@
+package dev.coracle.cli.torture;
+
+import dev.coracle.cli.torture.ClusterTortureRun.Check;
+import dev.coracle.cli.torture.ExternalCommandRunner.ShellException;
+import dev.coracle.store.Store;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * A torture run against the store. It starts, kills and pauses members and lock holders, and then checks their reports.
+ */
+final class StoreTortureRun implements TortureRun {
+    private static final Duration CALM_TIMEOUT = Duration.ofMinutes(1);
+
+    /** The number of times that the heavily contended lock must change hands after the last fault. */
+    private static final int CALM_HANDOVERS = 50;
+
+    private final ClusterTortureRun.Options options;
+    private final Consumer<String> out;
+    private final StoreProcessManager processes;
+    private final LockReportCollector evidence = new LockReportCollector();
+
+    StoreTortureRun(ClusterTortureRun.Options options, Consumer<String> out) {
+        this.options = options;
+        this.out = out;
+        processes = new StoreProcessManager(options);
+    }
+
+    @Override
+    public List<Check> run() throws IOException, ShellException, InterruptedException {
+        try {
+            out.accept("Starting " + options.nodes() + " members of a store, and holders with leases of "
+                    + ClusterTortureRun.text(LockHolderProgram.LEASE) + ", in " + options.folder());
+            StoreProcessManager.Addresses addresses = processes.start(evidence);
+            List<Check> checks = new ArrayList<>();
+            try (Store store = Store.connect(addresses.raft());
+                    StalledClientWorkload readers = new StalledClientWorkload(addresses.etcd())) {
+                readers.start(store);
+                checks.addAll(injectFaults(addresses.raft()));
+                checks.add(readers.othersAreServed());
+                out.accept("Filling the store");
+                checks.add(new StoreMemoryLimitCheck(processes, store, options.seed()).run());
+            }
+            out.accept("");
+            checks.forEach(check -> out.accept(check.line()));
+            out.accept("");
+            return checks;
+        } finally {
+            kill();
+        }
+    }
+
+    /**
+     * Kills and pauses members and lock holders while the client workloads use the store. Stops the holders afterward.
+     */
+    private List<Check> injectFaults(List<String> addresses) throws IOException, ShellException, InterruptedException {
+        try (MapAndCounterWorkload clients = new MapAndCounterWorkload()) {
+            clients.start(addresses, options.seed());
+            List<Check> checks = new ArrayList<>();
+            try (LockAndWatchWorkload crowd = new LockAndWatchWorkload(addresses, evidence.holds)) {
+                crowd.start();
+                out.accept("Torturing them for " + ClusterTortureRun.text(options.time()) + ", seed " + options.seed());
+                boolean gotTurns = new StoreFaultInjector(processes, evidence, options.seed(), out).run(options.time());
+                checks.add(new Check(
+                        "waiting holders get their turn", gotTurns, gotTurns ? "in every round" : "one did not"));
+                long expected = crowd.handovers() + CALM_HANDOVERS;
+                checks.add(crowd.outlastsTheFaults(processes.await(CALM_TIMEOUT, () -> crowd.handovers() >= expected)));
+            }
+
+            long revision = clients.stop();
+            processes.await(
+                    CALM_TIMEOUT, () -> evidence.watchers.behind(revision).isEmpty());
+            processes.holders.forEach(ChildProcess::kill);
+            processes.holders.forEach(ChildProcess::awaitReports);
+
+            checks.addAll(List.of(
+                    evidence.holds.neverTwo(),
+                    evidence.holds.tokensRise(),
+                    evidence.resources.lateWritesAreRefused(),
+                    evidence.resources.acceptedWritesAreInOrder(),
+                    evidence.holds.freeAfterDeaths(),
+                    evidence.watchers.noGapOrRepetition(revision)));
+            checks.addAll(clients.judge(options.folder(), out));
+            return checks;
+        }
+    }
+
+    @Override
+    public void kill() {
+        processes.kill();
+    }
+}

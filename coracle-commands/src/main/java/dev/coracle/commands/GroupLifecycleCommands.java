@@ -1,0 +1,176 @@
+package dev.coracle.commands;
+
+import dev.coracle.DeletionReport;
+import dev.coracle.GroupRestore;
+import dev.coracle.HostClient;
+import dev.coracle.StoreRevisions;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code cluster} that create, delete, repair and restore the groups of running hosts. */
+final class GroupLifecycleCommands {
+    static final String YES = "Does not ask; needed where nobody can answer.";
+
+    private static final int MAX_NAMES = 10;
+
+    private GroupLifecycleCommands() {}
+
+    @Command(name = "create", description = "Creates a group, unless it exists, and waits until it takes commands.")
+    static final class Create extends GroupAdminCommands.Operation {
+        @Parameters(paramLabel = "NAME", description = "The group's name.")
+        private String group = "";
+
+        @Option(
+                names = "--type",
+                paramLabel = "TYPE",
+                required = true,
+                description = "The name of a type that the hosts have registered.")
+        private String type = "";
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            ClusterConnectionOptions.await(hosts.create(group, type));
+            out.println(group + " takes commands");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description = "Deletes a group or a set of shards with all its data. No host may declare it.")
+    static final class Delete extends GroupAdminCommands.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a set of shards.")
+        private String group = "";
+
+        @Option(names = "--yes", description = YES)
+        private boolean yes;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            ConfirmationPrompt.require("All data of this group is deleted for good.", "the group's name", group, yes);
+            DeletionReport report = ClusterConnectionOptions.await(hosts.deleteAndReport(group));
+            if (!report.existed()) {
+                throw new CommandFailedException(GroupStatusFormatter.visible("there is no group \"" + group + "\""));
+            }
+            out.println(group + " is deleted");
+            report.lines().forEach(line -> out.println("warning: " + GroupStatusFormatter.visible(line)));
+            ClusterConnectionOptions.await(hosts.placement()).obstacles().stream()
+                    .filter(obstacle -> obstacle.contains("\"" + group + "\"") || obstacle.contains("\"" + group + "/"))
+                    .forEach(obstacle -> out.println("warning: " + GroupStatusFormatter.visible(obstacle)));
+            return 0;
+        }
+    }
+
+    @Command(name = "repair", description = "Replaces a stopped replica by a fresh copy from the others.")
+    static final class Repair extends GroupAdminCommands.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
+        private String group = "";
+
+        @Option(
+                names = "--on",
+                paramLabel = "ID",
+                required = true,
+                converter = MemberIdConverter.class,
+                description = "The host of the replica.")
+        private long host;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            ClusterConnectionOptions.await(hosts.repair(group, host));
+            out.println(
+                    "the replica is dropped; `cluster groups " + group + "` shows when its successor has caught up");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "restore-groups",
+            description = "Restores groups from a backup into running hosts: all of them, or none.")
+    static final class Restore extends GroupAdminCommands.Operation {
+        @Parameters(paramLabel = "FILE", description = BackupFileReader.DESCRIPTION)
+        private Path file = Path.of("");
+
+        @Option(
+                names = "--group",
+                paramLabel = "NAME",
+                split = "\\s*,\\s*",
+                splitSynopsisLabel = ",",
+                description = "Only this group, shard or set of shards.")
+        private List<String> groups = List.of();
+
+        @Option(names = "--as", paramLabel = "NAME", description = "The name that the only group gets.")
+        private @Nullable String name;
+
+        @Option(
+                names = "--type",
+                paramLabel = "TYPE",
+                description = "With --as, for the backup of one group or of single members: the type that it gets.")
+        private @Nullable String type;
+
+        @Option(names = "--replace", description = "Replaces groups that exist, and loses their present state.")
+        private boolean replace;
+
+        @Option(names = "--yes", description = "With --replace: does not wait at a terminal after its warning.")
+        private boolean yes;
+
+        @Mixin
+        private ResumePublishingOptions options = new ResumePublishingOptions();
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            BackupFileReader in = new BackupFileReader(file);
+            try (in) {
+                GroupRestore restore = in.isOfHosts() ? ofHosts(in) : ofGroup(in);
+                restore = replace ? restore.replacing() : restore;
+                restore = restore.revisions(options.revisions())
+                        .onLastEvent(new LastEventPrinter(out, options.publishes()));
+                if (replace) {
+                    List<String> chosen = name == null ? groups : List.of(name);
+                    out.println(GroupStatusFormatter.visible("replacing the present state of "
+                            + (chosen.isEmpty() ? "every group that the backup has" : String.join(", ", chosen))));
+                    ConfirmationPrompt.allowCancel(out, yes);
+                }
+                List<String> restored = hosts.restore(options.publishes() ? restore.publishing() : restore);
+                out.println("restored: "
+                        + (restored.size() > MAX_NAMES ? restored.size() + " groups" : String.join(", ", restored))
+                        + "; `cluster placement` shows when they have all their replicas");
+                if (replace && options.revisions() == StoreRevisions.SMALL) {
+                    out.println(
+                            "warning: if the replaced store had revisions of 16 digits, its tokens have now fallen. Then reset the"
+                                    + " last token in each resource that checks them, and restart etcd's clients");
+                }
+
+                EffectsCommand.warnOfGaps(hosts, out);
+                return 0;
+            } catch (IOException e) {
+                throw in.failure(e);
+            }
+        }
+
+        private GroupRestore ofHosts(InputStream in) {
+            if (type != null) {
+                throw new CommandFailedException(
+                        "--type is not for a backup of hosts, which has the types of its groups");
+            }
+            GroupRestore all = GroupRestore.ofHosts(in);
+            GroupRestore chosen = groups.isEmpty() ? all : all.only(groups.toArray(String[]::new));
+            return name == null ? chosen : chosen.as(name);
+        }
+
+        private GroupRestore ofGroup(BackupFileReader in) {
+            if (name == null || type == null || !groups.isEmpty()) {
+                throw new CommandFailedException(
+                        in.name() + " is no backup of hosts. That of one group needs --as and --type, and no --group");
+            }
+            return GroupRestore.ofGroup(name, type, in);
+        }
+    }
+}

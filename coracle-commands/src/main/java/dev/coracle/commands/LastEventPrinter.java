@@ -1,0 +1,30 @@
+package dev.coracle.commands;
+
+import dev.coracle.effects.LastEvent;
+import java.io.PrintWriter;
+import java.util.function.Consumer;
+
+/**
+ * Prints the last event that each group had emitted according to its restored or recovered data. Unless
+ * {@code --publish} was given, this class first prints a note that no events are published until the operator allows
+ * it.
+ */
+final class LastEventPrinter implements Consumer<LastEvent> {
+    private final PrintWriter out;
+    private boolean owesAdvice;
+
+    LastEventPrinter(PrintWriter out, boolean publishes) {
+        this.out = out;
+        owesAdvice = !publishes;
+    }
+
+    @Override
+    public synchronized void accept(LastEvent last) {
+        if (owesAdvice) {
+            owesAdvice = false;
+            out.println(
+                    "no events are published until you run `cluster effects --release`; first compare their receivers with this:");
+        }
+        out.println(last);
+    }
+}

@@ -1,0 +1,503 @@
+package dev.coracle.commands;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.coracle.ClusterClient;
+import dev.coracle.ClusterKind;
+import dev.coracle.GroupCounts;
+import dev.coracle.HostClient;
+import dev.coracle.Member;
+import dev.coracle.MemberChanges;
+import dev.coracle.MemberReport;
+import dev.coracle.PlacementStatus;
+import dev.coracle.SnapshotTransfer;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The subcommands of {@code cluster} that show and change the members of a running cluster. */
+final class MembershipCommands {
+    private MembershipCommands() {}
+
+    /** The base class of subcommands that connect to a running cluster with a {@code ClusterClient}. */
+    @Command(
+            mixinStandardHelpOptions = true,
+            versionProvider = ManifestVersionProvider.class,
+            preprocessor = OptionsFromEnvironment.class)
+    abstract static class Operation implements Callable<Integer> {
+        @Spec
+        private CommandSpec spec;
+
+        @Mixin
+        ClusterConnectionOptions cluster;
+
+        @Override
+        public final Integer call() {
+            return CommandAction.run(
+                    spec,
+                    () -> cluster.run(client -> run(client, spec.commandLine().getOut())));
+        }
+
+        /** Runs the subcommand and returns its exit status. */
+        abstract int run(ClusterClient client, PrintWriter out) throws IOException;
+    }
+
+    @Command(
+            name = "status",
+            description = "Prints how each member is, and what is wrong.",
+            exitCodeListHeading = "%nExit status:%n",
+            exitCodeList = {"0:all is well", "1:something is wrong: the text says what", "2:wrong arguments"})
+    static final class Status extends Operation {
+        @Option(names = "--json", description = "Prints a JSON object.")
+        private boolean json;
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            List<MemberReport> reports = ClusterConnectionOptions.await(client.status());
+            List<String> problems = MemberReport.problems(reports);
+            if (json) {
+                out.println(toJson(reports, problems));
+            } else {
+                print(reports, problems, out);
+                if (problems.isEmpty() && ClusterStatusFormatter.areHosts(reports)) {
+                    printZoneAdvice(out);
+                }
+            }
+            return problems.isEmpty() ? 0 : 1;
+        }
+
+        /**
+         * Prints warnings about how replicas are spread over availability zones. These warnings are only advice, so
+         * they do not affect the exit status.
+         */
+        private void printZoneAdvice(PrintWriter out) throws IOException {
+            try (HostClient hosts = cluster.openHosts()) {
+                ClusterConnectionOptions.await(hosts.placement())
+                        .details()
+                        .warnings()
+                        .forEach(advice -> out.println("advice: " + GroupStatusFormatter.visible(advice)));
+            } catch (CommandFailedException unknown) {
+                // Ignore the failure and print no advice, because hosts with an older version do not support the
+                // placement request.
+            }
+        }
+    }
+
+    private static void print(List<MemberReport> reports, List<String> problems, PrintWriter out) {
+        ClusterStatusFormatter.lines(reports).forEach(out::println);
+        List<String> hint =
+                ClusterStatusFormatter.areHosts(reports) ? List.of("`cluster groups` lists the groups") : List.of();
+        for (List<String> paragraph : List.of(
+                ClusterStatusFormatter.usage(reports), ClusterStatusFormatter.transfers(reports), problems, hint)) {
+            if (!paragraph.isEmpty()) {
+                out.println();
+                paragraph.forEach(line -> out.println(GroupStatusFormatter.visible(line)));
+            }
+        }
+    }
+
+    private static String toJson(List<MemberReport> reports, List<String> problems) {
+        ObjectNode json = new ObjectMapper().createObjectNode();
+        ArrayNode members = json.putArray("members");
+        for (MemberReport report : reports) {
+            ObjectNode member = describe(report.member(), members.addObject());
+            member.put("level", report.level()).put("formatLevel", report.formatLevel());
+            if (!report.isAnswered()) {
+                member.put("silence", report.silence());
+                continue;
+            }
+            member.put("version", report.version())
+                    .put("applicationVersion", report.applicationVersion())
+                    .put("onDisk", report.onDisk())
+                    .put("term", report.term())
+                    .put("leader", Long.toUnsignedString(report.leader()))
+                    .put("leaderForMillis", report.leaderFor().toMillis())
+                    .put("commit", report.commit())
+                    .put("applied", report.applied())
+                    .put("lastIndex", report.lastIndex())
+                    .put("snapshotIndex", report.snapshotIndex())
+                    .put("usableBytes", report.usableBytes());
+            member.put("unreadyReason", report.unreadyReason());
+            GroupCounts groups = report.groups();
+            if (groups.isKnown()) {
+                member.putObject("groups")
+                        .put("count", groups.groups())
+                        .put("leading", groups.leading())
+                        .put("leaderless", groups.leaderless())
+                        .put("stopped", groups.stopped())
+                        .put("behind", groups.behind());
+            }
+            ArrayNode transfers = member.putArray("transfers");
+            for (SnapshotTransfer transfer : report.transfers()) {
+                transfers
+                        .addObject()
+                        .put("receiver", Long.toUnsignedString(transfer.receiver()))
+                        .put("index", transfer.index())
+                        .put("sentBytes", transfer.sentBytes())
+                        .put("totalBytes", transfer.totalBytes());
+            }
+            ArrayNode usage = member.putArray("usage");
+            report.usage()
+                    .forEach(each -> usage.addObject()
+                            .put("name", each.name())
+                            .put("usedBytes", each.usedBytes())
+                            .put("limitBytes", each.limitBytes()));
+        }
+        problems.forEach(json.putArray("problems")::add);
+        return json.toString();
+    }
+
+    @Command(name = "watch", description = "Prints the status again and again, until the command is ended.")
+    static final class Watch extends Operation {
+        @Option(
+                names = "--every",
+                paramLabel = "DURATION",
+                defaultValue = "2s",
+                converter = DurationConverter.class,
+                description = "How long the pauses are (default: ${DEFAULT-VALUE}).")
+        private Duration interval = Duration.ZERO;
+
+        @Option(names = "--times", paramLabel = "N", description = "Ends after so many times.")
+        private int times = Integer.MAX_VALUE;
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) {
+            if (interval.toMillis() < 100) {
+                throw new IllegalArgumentException("--every: " + interval.toMillis() + "ms must be at least 100ms");
+            }
+            for (int i = 0; i < times; i++) {
+                if (i > 0 && !pause()) {
+                    break;
+                }
+                out.printf("%n%s%n", LocalTime.now(ZoneId.systemDefault()).truncatedTo(ChronoUnit.SECONDS));
+                try {
+                    List<MemberReport> reports = ClusterConnectionOptions.await(client.status());
+                    print(reports, MemberReport.problems(reports), out);
+                } catch (CommandFailedException e) {
+                    out.println("no member answers: " + e.getMessage());
+                }
+            }
+            return 0;
+        }
+
+        private boolean pause() {
+            try {
+                TimeUnit.MILLISECONDS.sleep(interval.toMillis());
+                return true;
+            } catch (InterruptedException e) {
+                return false;
+            }
+        }
+    }
+
+    @Command(name = "members", description = "Lists the members: id, address, role.")
+    static final class Members extends Operation {
+        @Option(names = "--json", description = "Prints a JSON array.")
+        private boolean json;
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) {
+            if (json) {
+                ArrayNode members = new ObjectMapper().createArrayNode();
+                ClusterConnectionOptions.await(client.members())
+                        .forEach(member -> describe(member, members.addObject()));
+                out.println(members);
+            } else {
+                printMembers(client, out);
+            }
+            return 0;
+        }
+    }
+
+    static ObjectNode describe(Member member, ObjectNode json) {
+        return json.put("id", Long.toUnsignedString(member.id()))
+                .put("address", member.address())
+                .put("role", member.role().name().toLowerCase(Locale.ROOT));
+    }
+
+    private static void printMembers(ClusterClient client, PrintWriter out) {
+        for (Member member : ClusterConnectionOptions.await(client.members())) {
+            out.printf(
+                    "%s  %s  %s%n",
+                    Long.toUnsignedString(member.id()),
+                    member.address(),
+                    member.role().name().toLowerCase(Locale.ROOT));
+        }
+    }
+
+    /** The base class of subcommands that apply a change to one member and then list the members. */
+    abstract static class Change extends Operation {
+        /**
+         * The time allowed for a host to hand over its replicas, which matches the default of
+         * {@code HostClient.remove}.
+         */
+        private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(45);
+
+        @Parameters(
+                paramLabel = "ID",
+                converter = MemberIdConverter.class,
+                description = "The member's id, as status prints it.")
+        long id;
+
+        private final Function<ClusterClient, Function<Long, CompletableFuture<@Nullable Void>>> change;
+
+        Change(Function<ClusterClient, Function<Long, CompletableFuture<@Nullable Void>>> change) {
+            this.change = change;
+        }
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            ClusterConnectionOptions.member(client, id);
+            if (takesVote() && ClusterConnectionOptions.areHosts(client)) {
+                try (ClusterClient patient = cluster.open(RELEASE_TIMEOUT)) {
+                    ClusterConnectionOptions.await(change.apply(patient).apply(id));
+                }
+            } else {
+                ClusterConnectionOptions.await(change.apply(client).apply(id));
+            }
+            printMembers(client, out);
+            return 0;
+        }
+
+        /**
+         * Returns whether this change demotes or removes a voter. For a host, such a change needs a longer timeout,
+         * because the host must first hand over its replicas of all groups.
+         */
+        boolean takesVote() {
+            return false;
+        }
+    }
+
+    @Command(name = "promote", description = "Makes a learner a voter, if it keeps up with the log.")
+    static final class Promote extends Change {
+        Promote() {
+            super(client -> id -> client.change(MemberChanges.none().promote(id)));
+        }
+    }
+
+    @Command(name = "demote", description = "Makes a voter a learner, which gets the log and does not vote.")
+    static final class Demote extends Change {
+        Demote() {
+            super(client -> id -> client.change(MemberChanges.none().demote(id)));
+        }
+
+        @Override
+        boolean takesVote() {
+            return true;
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description = {
+                "Removes a member for good; it stops if it runs.",
+                "",
+                "Refused unless a majority of the other voters keeps up with the log.",
+            })
+    static final class Remove extends Change {
+        @Option(
+                names = "--lost",
+                description = "On hosts: its files are gone, so do not wait for groups that still count on it.")
+        private boolean lost;
+
+        @Option(
+                names = "--dry-run",
+                description =
+                        "With --lost: only names the groups that would stop, and ends with status 1 if there are any.")
+        private boolean dryRun;
+
+        @Option(
+                names = "--yes",
+                description = "With --lost: does not wait at a terminal after it has named those groups.")
+        private boolean yes;
+
+        Remove() {
+            super(client -> client::remove);
+        }
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            if (dryRun && !lost) {
+                throw new IllegalArgumentException("--dry-run: needs --lost, since no other removal can stop a group");
+            }
+            if (!lost) {
+                return super.run(client, out);
+            }
+            ClusterConnectionOptions.requireHosts(client, "--lost");
+            ClusterConnectionOptions.member(client, id);
+            try (HostClient hosts = cluster.openHosts()) {
+                List<String> harm = QuorumLossAnalyzer.lines(id, MergedGroupStatus.ask(hosts, null));
+                harm.forEach(line -> out.println(GroupStatusFormatter.visible(line)));
+                if (dryRun) {
+                    out.println(
+                            (harm.isEmpty() ? "each of its groups keeps a majority; " : "") + "nothing was changed");
+                    return harm.isEmpty() ? 0 : 1;
+                }
+                ConfirmationPrompt.allowCancel(out, yes || harm.isEmpty());
+                ClusterConnectionOptions.await(hosts.removeLost(id));
+                // Also list the reasons why replicas cannot be placed. Ignore a failure, because hosts with an older
+                // version do not support this request.
+                hosts.placement()
+                        .thenApply(PlacementStatus::obstacles)
+                        .exceptionally(unknown -> List.of())
+                        .join()
+                        .forEach(text -> out.println(GroupStatusFormatter.visible(text)));
+            }
+            printMembers(client, out);
+            return 0;
+        }
+
+        @Override
+        boolean takesVote() {
+            return true;
+        }
+    }
+
+    @Command(name = "transfer", description = "Hands leadership to a voter.")
+    static final class Transfer extends Change {
+        @Mixin
+        private GroupFilterOption groups;
+
+        @Option(
+                names = "--all-groups",
+                description = "On hosts: every group. Without an option, only the list of groups moves.")
+        private boolean allGroups;
+
+        Transfer() {
+            super(client -> client::transferLeadership);
+        }
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            if (!allGroups && !groups.isGiven()) {
+                return super.run(client, out);
+            }
+            ClusterConnectionOptions.requireHosts(client, allGroups ? "--all-groups" : "--group");
+            ClusterConnectionOptions.member(client, id);
+            return groups.forEach(cluster, id, out, (hosts, group) -> {
+                ClusterConnectionOptions.await(hosts.transferLeadership(group, id));
+                out.println(group + ": " + ClusterStatusFormatter.name(id) + " leads");
+                return true;
+            });
+        }
+    }
+
+    @Command(name = "snapshot", description = "Lets a member take a snapshot of its state, and drop what is older.")
+    static final class Snapshot extends Operation {
+        @Parameters(
+                paramLabel = "ID",
+                converter = MemberIdConverter.class,
+                description = "The member's id, as status prints it.")
+        private long id;
+
+        @Mixin
+        private GroupFilterOption groups;
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) throws IOException {
+            if (groups.appliesTo(client)) {
+                ClusterConnectionOptions.member(client, id);
+                return groups.forEach(cluster, id, out, (hosts, group) -> {
+                    long index = ClusterConnectionOptions.await(hosts.snapshot(group, id));
+                    out.printf("%s: %s has a snapshot at %d%n", group, ClusterStatusFormatter.name(id), index);
+                    return true;
+                });
+            }
+            long index = ClusterConnectionOptions.await(client.snapshot(ClusterConnectionOptions.member(client, id)));
+            out.printf("%s has a snapshot at %d%n", ClusterStatusFormatter.name(id), index);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = "Prints how another member is added: it adds itself when it is started with these addresses.")
+    static final class Add extends Operation {
+        @Override
+        int run(ClusterClient client, PrintWriter out) {
+            printJoin(client, ClusterConnectionOptions.await(client.members()), null, out);
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "replace",
+            description = {
+                "Prints how a new member takes the place of one that is lost, in one change.",
+                "",
+                "Refused for a member that answers.",
+            })
+    static final class Replace extends Operation {
+        @Parameters(
+                paramLabel = "ID",
+                converter = MemberIdConverter.class,
+                description = "The id of the lost member, as status prints it.")
+        private long id;
+
+        @Override
+        int run(ClusterClient client, PrintWriter out) {
+            List<MemberReport> reports = ClusterConnectionOptions.await(client.status());
+            Member lost = ClusterConnectionOptions.member(client, id);
+            if (reports.stream()
+                    .anyMatch(report -> report.member().id() == id && (report.isAnswered() || report.isOld()))) {
+                throw new CommandFailedException(ClusterStatusFormatter.name(id) + " at " + lost.address()
+                        + " answers: add the new member first, then remove this one");
+            }
+            List<Member> others = reports.stream()
+                    .map(MemberReport::member)
+                    .filter(member -> member.id() != id)
+                    .toList();
+            printJoin(client, others, Long.toUnsignedString(id), out);
+            return 0;
+        }
+    }
+
+    /**
+     * Prints the settings with which a new member joins the cluster.
+     *
+     * @param replaces the ID of the lost member that the new one replaces, or null
+     */
+    private static void printJoin(
+            ClusterClient client, List<Member> members, @Nullable String replaces, PrintWriter out) {
+        List<String> addresses = members.stream().map(Member::address).toList();
+        Optional<Boolean> store = client.kind().map(ClusterKind.STORE::equals);
+        out.println("Start the new member with an empty directory. In Java it joins with");
+        out.printf(
+                "    .join(%s)%s%n",
+                addresses.stream().map(address -> '"' + address + '"').collect(Collectors.joining(", ")),
+                replaces == null ? "" : ".replaces(" + replaces + ")");
+        String prefix = store.orElse(false) ? "coracle.store" : "coracle";
+        out.println("under Spring Boot with");
+        out.printf("    %s.join=%s%n", prefix, String.join(",", addresses));
+        if (replaces != null) {
+            out.printf("    %s.replaces=%s%n", prefix, replaces);
+        }
+        if (ClusterConnectionOptions.areHosts(client)) {
+            out.println("It must declare the same groups as the other hosts.");
+            return;
+        }
+        out.printf(
+                "and as coracle %s with%n",
+                store.map(is -> is ? "store" : "memstore").orElse("store or memstore"));
+        out.printf("    --peer-addr %s%s%n", addresses.get(0), replaces == null ? "" : " --replaces " + replaces);
+    }
+}

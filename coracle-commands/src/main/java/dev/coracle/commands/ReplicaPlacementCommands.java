@@ -1,0 +1,139 @@
+package dev.coracle.commands;
+
+import dev.coracle.HostClient;
+import dev.coracle.PlacementStatus;
+import dev.coracle.node.text.Phrase;
+import java.io.PrintWriter;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code cluster} that show and change which hosts hold the replicas of each group. */
+final class ReplicaPlacementCommands {
+    private ReplicaPlacementCommands() {}
+
+    @Command(
+            name = "placement",
+            description = "Prints the hosts with their zones and shares, and the moves that are under way or planned.")
+    static final class Show extends GroupAdminCommands.Operation {
+        @Option(names = "--json", description = "Prints a JSON object, which also has the hosts of each group.")
+        private boolean json;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            PlacementStatus status = ClusterConnectionOptions.await(hosts.placement());
+            if (json) {
+                out.println(PlacementStatusFormatter.json(status));
+            } else {
+                PlacementStatusFormatter.lines(status).forEach(out::println);
+            }
+            return status.obstacles().isEmpty() ? 0 : 1;
+        }
+    }
+
+    @Command(name = "move", description = "Begins to move a replica of a group to another host.")
+    static final class Move extends GroupAdminCommands.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
+        private String group = "";
+
+        @Option(
+                names = "--from",
+                paramLabel = "ID",
+                required = true,
+                converter = MemberIdConverter.class,
+                description = "The host that gives it up.")
+        private long from;
+
+        @Option(
+                names = "--to",
+                paramLabel = "ID",
+                required = true,
+                converter = MemberIdConverter.class,
+                description = "The host that gets it.")
+        private long to;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            ClusterConnectionOptions.await(hosts.move(group, from, to));
+            out.println("the move has begun; `cluster placement` shows when it has ended");
+            return 0;
+        }
+    }
+
+    @Command(name = "cancel-move", description = "Undoes the move of a group that is under way.")
+    static final class Cancel extends GroupAdminCommands.Operation {
+        @Parameters(paramLabel = "NAME", description = "A group, or a shard such as carts/7.")
+        private String group = "";
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            ClusterConnectionOptions.await(hosts.cancelMove(group));
+            out.println("the move is cancelled; the hosts may try it again later");
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "drain",
+            description =
+                    "Makes a host a learner, and waits until its replicas have moved to the others. `promote` undoes it.")
+    static final class Drain extends GroupAdminCommands.Operation {
+        @Parameters(
+                paramLabel = "ID",
+                converter = MemberIdConverter.class,
+                description = "The host's id, as status prints it.")
+        private long id;
+
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            while (true) {
+                try {
+                    ClusterConnectionOptions.await(hosts.drain(id));
+                    out.println(ClusterStatusFormatter.name(id) + " has no replicas any more");
+                    return 0;
+                } catch (CommandFailedException unfinished) {
+                    // The request may time out while large replicas are still being moved. Check the placement, and
+                    // keep waiting as long as moves are in progress.
+                    PlacementStatus status = ClusterConnectionOptions.await(hosts.placement());
+                    PlacementStatus.Host host = status.hosts().stream()
+                            .filter(each -> each.id() == id)
+                            .findFirst()
+                            .orElseThrow(() -> unfinished);
+                    if (status.moving().isEmpty()
+                            || !status.obstacles().isEmpty()
+                            || !Phrase.STILL_DRAINING.isIn(unfinished.getMessage())) {
+                        status.obstacles().stream()
+                                .map(GroupStatusFormatter::visible)
+                                .forEach(out::println);
+                        throw unfinished;
+                    }
+                    out.println(ClusterStatusFormatter.name(id) + " still has " + host.replicas() + " replicas");
+                    out.flush();
+                }
+            }
+        }
+    }
+
+    @Command(
+            name = "pause-moves",
+            description =
+                    "Keeps the hosts from beginning moves by themselves, except for missing copies. Those under way go on.")
+    static final class Pause extends GroupAdminCommands.Operation {
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            ClusterConnectionOptions.await(hosts.pauseMoves());
+            out.println("moves are paused; `cluster placement` shows what the hosts would do");
+            return 0;
+        }
+    }
+
+    @Command(name = "resume-moves", description = "Lets the hosts move replicas by themselves again.")
+    static final class Resume extends GroupAdminCommands.Operation {
+        @Override
+        int run(HostClient hosts, PrintWriter out) {
+            ClusterConnectionOptions.await(hosts.resumeMoves());
+            out.println("moves are resumed");
+            return 0;
+        }
+    }
+}

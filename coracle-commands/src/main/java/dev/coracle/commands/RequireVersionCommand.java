@@ -1,0 +1,39 @@
+package dev.coracle.commands;
+
+import dev.coracle.ClusterClient;
+import java.io.PrintWriter;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * The {@code cluster require} command, which finalizes an upgrade by raising the minimum data format version (format
+ * level) or application version that all members must support.
+ */
+@Command(
+        name = "require",
+        description = "Ends an upgrade: the new rules begin, and older versions cannot start in this cluster any more.",
+        exitCodeListHeading = "%nExit status:%n",
+        exitCodeList = {"0:the cluster requires it", "1:a member is older, or does not answer", "2:wrong arguments"})
+final class RequireVersionCommand extends MembershipCommands.Operation {
+    @Option(names = "--level", paramLabel = "N", description = "The level of Coracle.")
+    private int level;
+
+    @Option(names = "--application-version", paramLabel = "N", description = "The version of the application.")
+    private int application;
+
+    @Override
+    int run(ClusterClient client, PrintWriter out) {
+        if (level == 0 && application == 0) {
+            throw new IllegalArgumentException(
+                    "--level or --application-version: give at least one; `cluster status` shows what the members run");
+        }
+        ClusterConnectionOptions.await(client.require(level, application));
+        if (level > 0) {
+            out.println("the cluster requires level " + level + " or a later one");
+        }
+        if (application > 0) {
+            out.println("the cluster requires application version " + application + " or a later one");
+        }
+        return 0;
+    }
+}

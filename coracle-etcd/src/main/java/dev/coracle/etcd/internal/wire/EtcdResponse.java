@@ -1,0 +1,32 @@
+package dev.coracle.etcd.internal.wire;
+
+import com.google.protobuf.CodedOutputStream;
+import dev.coracle.codec.Measured;
+import java.io.IOException;
+import java.io.OutputStream;
+
+/** A response that has been measured but not yet encoded, so that memory can be reserved for it first. */
+public interface EtcdResponse {
+    int size();
+
+    void writeTo(OutputStream target) throws IOException;
+
+    /** Returns a response that encodes the fields of {@code body} as a protobuf message. */
+    static EtcdResponse of(ResponseBodyWriter body) {
+        Measured<ResponseBodyWriter> fields = ResponseBodyWriter.CODEC.measure(body);
+        return new EtcdResponse() {
+            @Override
+            public int size() {
+                return fields.size();
+            }
+
+            @Override
+            public void writeTo(OutputStream target) throws IOException {
+                CodedOutputStream out =
+                        CodedOutputStream.newInstance(target, Math.min(size(), CodedOutputStream.DEFAULT_BUFFER_SIZE));
+                fields.writeTo(out);
+                out.flush();
+            }
+        };
+    }
+}

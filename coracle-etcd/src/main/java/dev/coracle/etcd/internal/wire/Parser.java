@@ -1,9 +1,0 @@
-package dev.coracle.etcd.internal.wire;
-
-import dev.coracle.codec.CodecException;
-
-/** Parses a request from untrusted bytes. */
-@FunctionalInterface
-public interface Parser<T> {
-    T parse(byte[] bytes) throws CodecException;
-}

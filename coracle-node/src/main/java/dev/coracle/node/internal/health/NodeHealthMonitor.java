@@ -1,0 +1,146 @@
+package dev.coracle.node.internal.health;
+
+import dev.coracle.node.LogStore;
+import dev.coracle.node.internal.apply.ApplyTaskQueue;
+import dev.coracle.node.internal.apply.StateMachineCallMonitor;
+import dev.coracle.node.internal.base.NodeLogging;
+import dev.coracle.node.internal.base.NodeSettings;
+import dev.coracle.node.internal.storage.OutstandingWrites;
+import dev.coracle.node.text.Phrase;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks whether this node's disk and state machine are healthy enough for the node to lead. Used only by the node's
+ * event loop.
+ *
+ * <p>Durations are counted in ticks rather than in real time, so that a pause of the whole process is not mistaken for
+ * a fault.
+ *
+ * <p>A fault that affects all members, such as a command that is slow everywhere, must not cause an election. An
+ * unhealthy follower therefore starts refusing leadership transfers before an equally unhealthy leader would attempt
+ * one, and keeps refusing until that leader has stopped trying.
+ */
+public final class NodeHealthMonitor {
+    /**
+     * The number of election timeouts without progress after which the state machine counts as hung. A leader then
+     * tries to transfer its leadership. A follower already refuses leadership once half this time has passed.
+     */
+    static final int HANG_TIMEOUTS = 3;
+
+    /**
+     * After a stalled state machine has resumed, the node still refuses to take over leadership for this many election
+     * timeouts.
+     */
+    private static final int RECOVERY_TIMEOUTS = 2;
+
+    private static final Logger LOGGER = LoggerFactory.getLogger(NodeLogging.NAME);
+
+    private final String name;
+    private final long electionTicks;
+    private final LogStore store;
+    private final OutstandingWrites writes;
+    private final ApplyTaskQueue applier;
+    private final StateMachineCallMonitor activity;
+    private final Supplier<@Nullable String> snapshotFault;
+
+    private long seenSteps;
+
+    /** The number of ticks for which the state machine has had pending work without starting a new call. */
+    private long stalledTicks;
+
+    private long recoveryTicksLeft;
+    private long fullTicks;
+
+    public NodeHealthMonitor(
+            NodeSettings settings,
+            LogStore store,
+            OutstandingWrites writes,
+            ApplyTaskQueue applier,
+            StateMachineCallMonitor activity,
+            Supplier<@Nullable String> snapshotFault) {
+        this.name = settings.logPrefix + "node " + Long.toUnsignedString(settings.id);
+        this.electionTicks = settings.electionTicks;
+        this.store = store;
+        this.writes = writes;
+        this.applier = applier;
+        this.activity = activity;
+        this.snapshotFault = snapshotFault;
+    }
+
+    public void tick() {
+        fullTicks = store.hasSpace() ? 0 : fullTicks + 1;
+        boolean hung = applierHangs();
+        long steps = activity.steps();
+        stalledTicks = applier.isBusy() && steps == seenSteps ? stalledTicks + 1 : 0;
+        seenSteps = steps;
+        boolean stalled = 2 * stalledTicks > HANG_TIMEOUTS * electionTicks;
+        recoveryTicksLeft = stalled ? RECOVERY_TIMEOUTS * electionTicks : Math.max(0, recoveryTicksLeft - 1);
+        if (applierHangs() && !hung) {
+            LOGGER.warn("{}: {}{}", name, applierText(), activity.stack());
+        } else if (hung && !applierHangs()) {
+            LOGGER.info("{}: its state machine continues", name);
+        }
+    }
+
+    /**
+     * Returns whether a call into the state machine is in progress and has lasted for at least two ticks of the Raft
+     * timer.
+     */
+    public boolean isInLongCall() {
+        return stalledTicks > 1 && activity.isInCall();
+    }
+
+    public boolean applierHangs() {
+        return stalledTicks > HANG_TIMEOUTS * electionTicks;
+    }
+
+    private String applierText() {
+        return "its state machine" + Phrase.HANGS.words() + "it has been " + activity.describe() + " for "
+                + stalledTicks / electionTicks + " election timeouts";
+    }
+
+    /**
+     * Tells whether this node should avoid becoming leader, because of a problem with its disk, state machine or
+     * snapshots.
+     */
+    public boolean declinesLeadership() {
+        return recoveryTicksLeft > 0 || writes.diskHangs() || !store.hasSpace() || snapshotFault.get() != null;
+    }
+
+    /** Describes the hung disk or state machine, or returns null if neither hangs. */
+    @Nullable
+    String hangDescription() {
+        if (writes.diskHangs()) {
+            return Phrase.DISK_HANGS.words() + "no write has ended for two election timeouts";
+        }
+        return applierHangs() ? applierText() : null;
+    }
+
+    /**
+     * Describes the fault that would keep this node from serving requests as a leader: a hung disk, a hung state
+     * machine or a full disk. Returns null if there is no such fault.
+     */
+    @Nullable
+    public String servingFault() {
+        String hanging = hangDescription();
+        return hanging == null && fullTicks > electionTicks ? Phrase.DISK_FULL.words() : hanging;
+    }
+
+    /**
+     * Describes a fault that prevents sending any snapshot, even a newly taken one, or returns null if there is none.
+     */
+    @Nullable
+    public String snapshotFault() {
+        return snapshotFault.get();
+    }
+
+    /** Returns why the node should give up leadership, or null if it has no fault. */
+    @Nullable
+    public String fault() {
+        String serving = servingFault();
+        return serving == null ? snapshotFault() : serving;
+    }
+}

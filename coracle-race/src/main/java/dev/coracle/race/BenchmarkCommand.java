@@ -1,0 +1,111 @@
+package dev.coracle.race;
+
+import dev.coracle.benchmarks.MachineDescription;
+import dev.coracle.race.effects.OutboxBenchmarkCommand;
+import dev.coracle.race.entities.EntitiesRaceCommand;
+import dev.coracle.race.groups.MultiGroupBenchmarkCommand;
+import dev.coracle.race.store.StoreBenchmarkCommand;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The {@code race} command, which benchmarks Coracle against other Raft implementations. */
+@Command(
+        name = "race",
+        subcommands = {
+            StoreBenchmarkCommand.class,
+            MultiGroupBenchmarkCommand.class,
+            OutboxBenchmarkCommand.class,
+            EntitiesRaceCommand.class
+        },
+        description = {
+            "Measures Coracle and other implementations of Raft under the same load on this machine.",
+            "",
+            "Each contestant is three durable nodes and their callers in a process that has nothing else to do; it"
+                    + " acknowledges nothing before a majority has it on disk. The contestants take turns, and the table has"
+                    + " the medians of the turns.",
+        })
+final class BenchmarkCommand implements Callable<Integer> {
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            description = "Show this help message and exit.")
+    @SuppressWarnings("unused") // Picocli handles this option itself.
+    private boolean help;
+
+    @Mixin
+    private BenchmarkOptions options;
+
+    /** Creates the command, whose options picocli sets later. */
+    BenchmarkCommand() {}
+
+    /**
+     * Runs the command and ends the process with its status: 0 for success, 1 if a contestant failed, 2 for arguments that
+     * the command does not take.
+     */
+    public static void main(String[] arguments) {
+        System.exit(commandLine().execute(arguments));
+    }
+
+    /** Returns the picocli command line that {@link #main} executes, with all its type converters. */
+    static CommandLine commandLine() {
+        return new CommandLine(new BenchmarkCommand())
+                .setCommandName("coracle race")
+                .registerConverter(SystemUnderTest.class, title -> EnumDisplayNames.parse(SystemUnderTest.class, title))
+                .registerConverter(ClientLocation.class, title -> EnumDisplayNames.parse(ClientLocation.class, title))
+                .registerConverter(
+                        BenchmarkRequestType.class, title -> EnumDisplayNames.parse(BenchmarkRequestType.class, title))
+                .registerConverter(
+                        StoreBenchmarkCommand.Part.class,
+                        title -> EnumDisplayNames.parse(StoreBenchmarkCommand.Part.class, title))
+                .registerConverter(
+                        MultiGroupBenchmarkCommand.Part.class,
+                        title -> EnumDisplayNames.parse(MultiGroupBenchmarkCommand.Part.class, title))
+                .registerConverter(
+                        OutboxBenchmarkCommand.Part.class,
+                        title -> EnumDisplayNames.parse(OutboxBenchmarkCommand.Part.class, title))
+                .registerConverter(
+                        EntitiesRaceCommand.Part.class,
+                        title -> EnumDisplayNames.parse(EntitiesRaceCommand.Part.class, title))
+                .registerConverter(
+                        AeronIdleStrategy.class, title -> EnumDisplayNames.parse(AeronIdleStrategy.class, title));
+    }
+
+    /** Returns the benchmark plan that the options describe. */
+    BenchmarkPlan plan() {
+        return options.plan();
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        BenchmarkPlan plan = plan();
+        Path parent = options.directory();
+        MachineDescription machine = MachineDescription.here(parent);
+        PrintWriter progress = spec.commandLine().getErr();
+        PrintableResults findings;
+        boolean complete;
+        try (BenchmarkProcessManager trials = new BenchmarkProcessManager(parent)) {
+            if (plan.mode() == BenchmarkPlan.Mode.FAILOVER) {
+                FailoverResultTable table = new FailoverResultTable(plan);
+                complete = new FailoverBenchmark(plan, trials, progress, table).run();
+                findings = table;
+            } else {
+                BenchmarkResults results = new BenchmarkResults();
+                complete = new ThroughputAndLatencyBenchmark(plan, trials, progress, results).run();
+                findings = new ResultTable(plan, results);
+            }
+        }
+        BenchmarkReportPrinter.print(plan, machine, findings, spec.commandLine().getOut());
+        return complete ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    }
+}

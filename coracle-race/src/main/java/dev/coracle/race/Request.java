@@ -1,9 +1,0 @@
-package dev.coracle.race;
-
-/** The kinds of request that a benchmark sends to the system under test. */
-public enum Request {
-    /** A command that is replicated and applied. */
-    WRITE,
-    /** A linearizable read. */
-    READ
-}

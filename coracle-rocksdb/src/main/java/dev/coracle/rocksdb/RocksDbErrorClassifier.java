@@ -1,0 +1,34 @@
+package dev.coracle.rocksdb;
+
+import org.rocksdb.RocksDBException;
+import org.rocksdb.Status;
+
+/**
+ * Classifies RocksDB's errors by status code. Their messages are not used, since they include OS messages that may be
+ * translated.
+ */
+final class RocksDbErrorClassifier {
+    private RocksDbErrorClassifier() {}
+
+    /**
+     * Returns whether a RocksDB error means that the disk is full. The status {@code Incomplete} is treated as a full
+     * disk too. It means that the write was stalled by a failed flush or compaction that RocksDB will retry, which on a
+     * local file system happens for lack of space.
+     */
+    static boolean isDiskFull(RocksDBException e) {
+        return hasCode(e, Status.Code.Incomplete)
+                || (hasCode(e, Status.Code.IOError) && e.getStatus().getSubCode() == Status.SubCode.NoSpace);
+    }
+
+    static boolean isMisuse(RocksDBException e) {
+        return hasCode(e, Status.Code.InvalidArgument) || hasCode(e, Status.Code.NotSupported);
+    }
+
+    static boolean isDamage(RocksDBException e) {
+        return hasCode(e, Status.Code.Corruption);
+    }
+
+    private static boolean hasCode(RocksDBException e, Status.Code code) {
+        return e.getStatus() != null && e.getStatus().getCode() == code;
+    }
+}

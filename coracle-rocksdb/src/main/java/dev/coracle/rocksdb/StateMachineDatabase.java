@@ -1,0 +1,280 @@
+package dev.coracle.rocksdb;
+
+import dev.coracle.node.Directories;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Map;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.rocksdb.Env;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.Options;
+import org.rocksdb.Priority;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/**
+ * The open RocksDB database of a state machine, together with its native objects. Unless a method is documented as
+ * thread-safe, the state machine must not call it concurrently with another.
+ */
+final class StateMachineDatabase {
+    private static final long MIB = 1 << 20;
+
+    /**
+     * The number of bytes that a database may write before it checks again whether the write buffers of all databases
+     * exceed their shared memory budget.
+     */
+    private static final long BALANCE_BYTES = 256 << 10;
+
+    /** The approximate buffer space that a write takes besides its keys and values. */
+    private static final long OVERHEAD_BYTES = 64;
+
+    /** The minimum size of each of the process's thread pools for flushes and compactions. */
+    static volatile int backgroundThreads = 1;
+
+    final Path directory;
+    final StateMachineDatabaseOptions options;
+    final RocksDB db;
+    private final SharedRocksDbMemory memory;
+    private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
+    private final ReadOptions scanning = new ReadOptions();
+    private final ReadOptions uncached = new ReadOptions().setFillCache(false);
+
+    /**
+     * The lock that is held during each write. Another state machine may flush this database to free shared memory, and
+     * skips the flush if the lock is taken. Otherwise a stalled write here would block the flush, and with it the other
+     * state machine.
+     */
+    private final Lock writing = new ReentrantLock();
+
+    /**
+     * The number of bytes written since this database last checked the memory budget that all databases share. The
+     * field starts at the threshold, so that the very first write triggers a check. Otherwise many databases that each
+     * write very little could exceed the budget without any of them checking it.
+     */
+    private long unbalancedBytes = BALANCE_BYTES;
+
+    /** A write operation on the database. It must use the {@code WriteOptions} that it is given. */
+    interface Change {
+        void applyTo(RocksDB db, WriteOptions options) throws RocksDBException;
+    }
+
+    private StateMachineDatabase(
+            Path directory, StateMachineDatabaseOptions options, RocksDB db, SharedRocksDbMemory memory) {
+        this.directory = directory;
+        this.options = options;
+        this.db = db;
+        this.memory = memory;
+        // With the plain table format and a prefix extractor, RocksDB supports only seeks within one prefix, so
+        // restrict the scan accordingly.
+        scanning.setPrefixSameAsStart(!options.hasBlockBasedTables());
+    }
+
+    /** Opens a database, or creates it in an empty directory. */
+    static StateMachineDatabase open(Path directory, Consumer<Options> configure) throws IOException, RocksDBException {
+        Env.getDefault()
+                .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.HIGH)
+                .incBackgroundThreadsIfNeeded(backgroundThreads, Priority.LOW);
+        SharedRocksDbMemory memory = SharedRocksDbMemory.acquire();
+        StateMachineDatabaseOptions options = StateMachineDatabaseOptions.defaults(memory);
+        StateMachineDatabase opened = null;
+        try (Stream<Path> files = Files.list(directory)) {
+            configure.accept(
+                    options.setCreateIfMissing(files.allMatch(file -> file.endsWith(Directories.LOST_AND_FOUND))));
+            options.makeSafe();
+            opened = new StateMachineDatabase(directory, options, RocksDB.open(options, directory.toString()), memory);
+            SharedRocksDbMemory.add(opened);
+            return opened;
+        } finally {
+            if (opened == null) {
+                options.close();
+                memory.release();
+            }
+        }
+    }
+
+    RocksIterator newScan() {
+        return db.newIterator(scanning);
+    }
+
+    /**
+     * Returns an iterator for scanning the whole database. Its reads are not added to the block cache, so that the scan
+     * does not evict other blocks.
+     */
+    RocksIterator newFullScan() {
+        return db.newIterator(uncached);
+    }
+
+    void write(Change change, long bytes) throws RocksDBException {
+        writing.lock();
+        try {
+            change.applyTo(db, unlogged);
+        } finally {
+            writing.unlock();
+        }
+        unbalancedBytes += bytes + OVERHEAD_BYTES;
+        if (unbalancedBytes >= BALANCE_BYTES) {
+            unbalancedBytes = 0;
+            SharedRocksDbMemory.balance();
+        }
+    }
+
+    /**
+     * Returns whether the database still accepts writes. False once a write has failed halfway, or a flush or
+     * compaction has failed.
+     */
+    boolean takesWrites() {
+        try (WriteBatch nothing = new WriteBatch()) {
+            db.write(unlogged, nothing);
+            return true;
+        } catch (RocksDBException readOnly) {
+            return false;
+        }
+    }
+
+    /**
+     * Returns the size of this database's active write buffer, as counted against the shared memory budget. Returns 0
+     * if the application has configured its own write buffer manager. This method is thread-safe.
+     */
+    @SuppressWarnings("ReferenceEquality") // Compares write buffer managers by identity on purpose.
+    long sharedBufferBytes() {
+        // RocksDB allocates the write buffer in blocks, and its size property omits the unused part of the last block.
+        // Add one block to cover that part.
+        return options.writeBufferManager() != memory.buffers || property("rocksdb.num-entries-active-mem-table") == 0
+                ? 0
+                : property("rocksdb.cur-size-active-mem-table") + SharedRocksDbMemory.BLOCK_BYTES;
+    }
+
+    long property(String name) {
+        try {
+            return db.getLongProperty(name);
+        } catch (RocksDBException e) {
+            throw new IllegalStateException("RocksDB lacks the property " + name, e);
+        }
+    }
+
+    /** Returns how often RocksDB has slowed or stopped writes since the database was opened. Thread-safe. */
+    long stalls() {
+        try {
+            Map<String, String> counts = db.getMapProperty("rocksdb.cf-write-stall-stats");
+            return Long.parseLong(counts.get("total-delays")) + Long.parseLong(counts.get("total-stops"));
+        } catch (RocksDBException e) {
+            throw new IllegalStateException("RocksDB does not count write stalls", e);
+        }
+    }
+
+    /**
+     * Tries to start a flush without blocking, and returns whether it started. Returns false if a write is in progress,
+     * if the disk has too little free space, or if RocksDB reports an error. Thread-safe.
+     */
+    boolean maybeFlush() {
+        if (!writing.tryLock()) {
+            return false;
+        }
+        try {
+            flush(false);
+            return true;
+        } catch (IOException | RocksDBException e) {
+            // Do not throw, because the caller may be another state machine. The state machine that owns this database
+            // sees the error at its next write or checkpoint.
+            return false;
+        } finally {
+            writing.unlock();
+        }
+    }
+
+    private void flush(boolean wait) throws IOException, RocksDBException {
+        // Check the free space first, because a failed flush would make the database read-only.
+        long needed = 2 * db.getLongProperty("rocksdb.cur-size-all-mem-tables") + 4 * MIB;
+        long usable = directory.toFile().getUsableSpace();
+        if (usable < needed) {
+            throw new IOException("the disk of " + directory + " is full: " + usable
+                    + " bytes are free, and a checkpoint needs " + needed + ". Nothing is lost; free space");
+        }
+        // Flush now even if that stalls writes. Without this option, RocksDB would delay the flush until pending
+        // compactions have finished.
+        try (FlushOptions immediately =
+                new FlushOptions().setAllowWriteStall(true).setWaitForFlush(wait)) {
+            db.flush(immediately);
+        }
+    }
+
+    static boolean neverChanges(String file) {
+        return file.endsWith(".sst") || file.endsWith(".blob");
+    }
+
+    // Creates the checkpoint by linking and copying the files directly. RocksDB's Checkpoint class is not used, because
+    // it would sync files on the thread that applies commands, and because it fails if the file system refuses hard
+    // links with EPERM.
+    void checkpoint(Path target) throws IOException, RocksDBException {
+        flush(true);
+        db.disableFileDeletions();
+        try {
+            requireOneFamily();
+            linkFiles(db.getLiveFiles(false), Files.createDirectories(target));
+        } finally {
+            db.enableFileDeletions();
+        }
+    }
+
+    private void linkFiles(RocksDB.LiveFiles live, Path target) throws IOException {
+        for (String file : live.files) {
+            String name = file.substring(1); // RocksDB's names start with a slash.
+            Path from = directory.resolve(name);
+            Path to = target.resolve(name);
+            if (neverChanges(name)) {
+                linkOrCopy(from, to);
+            } else if (name.startsWith("MANIFEST-")) {
+                // Running compactions may append to the manifest or replace it. Therefore truncate the manifest's copy
+                // to its size at the time of the checkpoint, and write a new CURRENT file that points to it.
+                try (FileChannel copy = FileChannel.open(Files.copy(from, to), StandardOpenOption.WRITE)) {
+                    copy.truncate(live.manifestFileSize);
+                }
+                Files.writeString(target.resolve("CURRENT"), name + "\n");
+            }
+        }
+    }
+
+    private static void linkOrCopy(Path from, Path to) throws IOException {
+        if (Files.readAttributes(from, BasicFileAttributes.class).fileKey() == null) {
+            // Copy the file instead of linking it on systems that have no file keys (inode numbers), such as Windows.
+            // There, a hard link to an open file may prevent the checkpoint from being deleted.
+            Files.copy(from, to);
+            return;
+        }
+        try {
+            Files.createLink(to, from);
+        } catch (IOException | UnsupportedOperationException noLinks) {
+            Files.copy(from, to);
+        }
+    }
+
+    /** Fails if the database has more than the default column family. Thread-safe. */
+    void requireOneFamily() throws IOException, RocksDBException {
+        int families = RocksDB.listColumnFamilies(options, directory.toString()).size();
+        if (families > 1) {
+            throw new IOException("the database in " + directory + " has " + families + " column families, but a"
+                    + " RocksDbStateMachine supports only the default one. Use prefixes of keys instead");
+        }
+    }
+
+    void close() {
+        SharedRocksDbMemory.remove(this);
+        db.close();
+        unlogged.close();
+        scanning.close();
+        uncached.close();
+        options.close();
+        memory.release();
+    }
+}

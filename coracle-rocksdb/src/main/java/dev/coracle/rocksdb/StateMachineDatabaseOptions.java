@@ -1,0 +1,167 @@
+package dev.coracle.rocksdb;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.AbstractComparator;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BuiltinComparator;
+import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompactionStyle;
+import org.rocksdb.DBOptions;
+import org.rocksdb.IndexType;
+import org.rocksdb.InfoLogLevel;
+import org.rocksdb.MergeOperator;
+import org.rocksdb.NativeComparatorWrapper;
+import org.rocksdb.Options;
+import org.rocksdb.SkipListMemTableConfig;
+
+/**
+ * The RocksDB options of a state machine's database. This subclass records the comparator and the merge operator that
+ * the application sets, because {@code Options} has no getters for them.
+ */
+final class StateMachineDatabaseOptions extends Options {
+    private static final long MIB = 1 << 20;
+
+    private final BlockBasedTableConfig tables;
+    private @Nullable AbstractComparator comparator;
+    private boolean reversed;
+    private boolean merges;
+
+    private StateMachineDatabaseOptions(DBOptions database, ColumnFamilyOptions family, SharedRocksDbMemory memory) {
+        super(database, family);
+        // Partition and cache the indexes and filters, so that memory use does not grow with the state.
+        tables = new BlockBasedTableConfig()
+                .setBlockCache(memory.cache)
+                .setFilterPolicy(memory.filter)
+                .setIndexType(IndexType.kTwoLevelIndexSearch)
+                .setPartitionFilters(true)
+                .setCacheIndexAndFilterBlocks(true);
+        setTableFormatConfig(tables)
+                // Keep the write buffer small, because the thread that applies commands must wait for the buffer to be
+                // flushed at each checkpoint.
+                .setWriteBufferSize(16 * MIB)
+                .setArenaBlockSize(SharedRocksDbMemory.BLOCK_BYTES)
+                .setWriteBufferManager(memory.buffers)
+                // Limit the open files and skip the statistics update, so that opening the database does not read every
+                // SST file.
+                .setMaxOpenFiles(512)
+                .setSkipStatsUpdateOnDbOpen(true)
+                .setAvoidFlushDuringShutdown(true)
+                .setAllowFAllocate(false)
+                // Keep the manifest small, since every checkpoint copies it.
+                .setMaxManifestFileSize(MIB)
+                .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
+                .setMaxLogFileSize(MIB)
+                .setKeepLogFileNum(2)
+                .setStatsDumpPeriodSec(0);
+    }
+
+    static StateMachineDatabaseOptions defaults(SharedRocksDbMemory memory) {
+        Properties withoutSetter = new Properties();
+        // Make iterators use total key order by default. Otherwise, if the application sets a prefix extractor, an
+        // iterator would skip keys with other prefixes once those keys have been flushed.
+        withoutSetter.setProperty("prefix_seek_opt_in_only", "true");
+        try (DBOptions database = DBOptions.getDBOptionsFromProps(withoutSetter);
+                ColumnFamilyOptions family = new ColumnFamilyOptions()) {
+            return new StateMachineDatabaseOptions(database, family, memory);
+        }
+    }
+
+    /**
+     * Overrides any options set by the application that could make reads return wrong results, such as in-place
+     * updates.
+     */
+    @SuppressWarnings("ReferenceEquality") // Uses == to detect whether the application replaced the table config.
+    void makeSafe() {
+        // Disable in-place updates, because they would change the data that point-in-time views and running scans see.
+        setInplaceUpdateSupport(false);
+        if (!memTableFactoryName().equals("SkipListFactory")) {
+            // Always use a skip list as the memtable. With a memtable that hashes key prefixes, reads would not find
+            // keys shorter than the prefix until they have been flushed.
+            setMemTableConfig(new SkipListMemTableConfig());
+        }
+        // Disable best-efforts recovery, because it would open a checkpoint with a missing file as an older state
+        // instead of failing.
+        setBestEffortsRecovery(false).setParanoidChecks(true);
+        if (comparator != null && tableFormatConfig() == tables) {
+            // Remove the Bloom filter if there is a custom comparator. The comparator may treat keys with different
+            // bytes as equal, and the filter would then wrongly report such a key as absent.
+            setTableFormatConfig(tables.setFilterPolicy(null));
+        }
+    }
+
+    /**
+     * Returns a description of each configured option that could make members read different data, depending on their
+     * clocks or on when they flush and compact.
+     */
+    List<String> hazards() {
+        List<String> hazards = new ArrayList<>();
+        if (compactionFilter() != null || compactionFilterFactory() != null) {
+            hazards.add("a compaction filter, which changes rows whenever a member happens to compact");
+        }
+        if (compactionStyle() == CompactionStyle.FIFO) {
+            hazards.add("FIFO compaction, which drops rows by the size and the age of a member's files");
+        }
+        if (!hasBlockBasedTables()) {
+            hazards.add(tableFactoryName()
+                    + ", whose files cannot be scanned across prefixes, and lose keys that lack a configured length");
+        }
+        return hazards;
+    }
+
+    boolean hasBlockBasedTables() {
+        return tableFactoryName().equals("BlockBasedTable");
+    }
+
+    boolean hasMergeOperator() {
+        return merges;
+    }
+
+    /**
+     * Returns true if {@code key} is known to sort after {@code other}. With a comparator that is implemented in native
+     * code, the result is always false, because Java cannot call that comparator.
+     */
+    boolean isKnownToFollow(byte[] key, byte[] other) {
+        if (comparator == null) {
+            return (reversed ? Arrays.compareUnsigned(other, key) : Arrays.compareUnsigned(key, other)) > 0;
+        }
+        if (comparator instanceof NativeComparatorWrapper) {
+            return false;
+        }
+        boolean direct = comparator.usingDirectBuffers();
+        return comparator.compare(buffer(key, direct), buffer(other, direct)) > 0;
+    }
+
+    private static ByteBuffer buffer(byte[] key, boolean direct) {
+        return direct ? ByteBuffer.allocateDirect(key.length).put(key).flip() : ByteBuffer.wrap(key);
+    }
+
+    @Override
+    public Options setComparator(BuiltinComparator value) {
+        comparator = null;
+        reversed = value == BuiltinComparator.REVERSE_BYTEWISE_COMPARATOR;
+        return super.setComparator(value);
+    }
+
+    @Override
+    public Options setComparator(AbstractComparator value) {
+        comparator = value;
+        return super.setComparator(value);
+    }
+
+    @Override
+    public Options setMergeOperator(MergeOperator operator) {
+        merges = true;
+        return super.setMergeOperator(operator);
+    }
+
+    @Override
+    public Options setMergeOperatorName(String name) {
+        merges = true;
+        return super.setMergeOperatorName(name);
+    }
+}

@@ -1,0 +1,131 @@
+package dev.coracle.server.internal.memstore;
+
+import dev.coracle.CommandRefusedException;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.codec.Dialect;
+import dev.coracle.commands.SizeConverter;
+import dev.coracle.server.internal.member.MemberOptions;
+import dev.coracle.server.internal.settings.ConfigException;
+import dev.coracle.server.internal.settings.RaftifyConfig;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
+
+/** The member options of the {@code memstore} command, from which this class builds the member. */
+public final class MemstoreOptions extends MemberOptions {
+    @Option(
+            names = "--older-members",
+            description =
+                    "Others may run a version before client sessions, or this one may go back to it: snapshots are"
+                            + " written as such versions read them. No released version needs this.")
+    private boolean olderMembers;
+
+    @Option(
+            names = "--max-entry-bytes",
+            paramLabel = "SIZE",
+            converter = SizeConverter.ToInt.class,
+            defaultValue = "1MiB",
+            description = "How long a value may be, about; the same for all members; default: ${DEFAULT-VALUE}.")
+    private int maxEntryBytes;
+
+    @Option(
+            names = "--max-state-bytes",
+            paramLabel = "SIZE",
+            converter = SizeConverter.class,
+            description = "How much memory the entries may take before values are refused; default: 2/5 of the heap.")
+    private @Nullable Long maxStateBytes;
+
+    @Option(
+            names = "--on-disk",
+            description =
+                    "Keeps the entries in RocksDB, so that they may be larger than the heap. A cluster can be given"
+                            + " this one member at a time; there is no way back once all have it.")
+    private boolean onDisk;
+
+    @Option(
+            names = "--dialect",
+            paramLabel = "native|raft-rs",
+            converter = Dialects.class,
+            completionCandidates = DialectNames.class,
+            description = "Whose protocol a new cluster speaks: our own, or raftify's, so that nodes of the Rust"
+                    + " framework can be members too; default: native. With --peer-addr it is that cluster's.")
+    private @Nullable Dialect dialect;
+
+    /** The command-line names of the protocol dialects that the framework supports. */
+    private static final class DialectNames extends ArrayList<String> {
+        private static final long serialVersionUID = 1L;
+
+        DialectNames() {
+            super(List.of("native", "raft-rs"));
+        }
+    }
+
+    private static final class Dialects implements ITypeConverter<Dialect> {
+        @Override
+        public Dialect convert(String text) {
+            return switch (text) {
+                case "native" -> Dialect.NATIVE;
+                case "raft-rs" -> Dialect.RAFT_RS;
+                default -> throw new TypeConversionException('"' + text + "\" must be native or raft-rs");
+            };
+        }
+    }
+
+    public MemstoreOptions() {
+        super("memstore");
+    }
+
+    /** Creates the state machine that the options select. */
+    public MapStateMachine machine() {
+        if (onDisk && maxStateBytes != null) {
+            throw new IllegalArgumentException("--max-state-bytes: limits the heap, cannot be given with --on-disk");
+        }
+        return onDisk ? new RocksDbMapStateMachine() : new InMemoryMapStateMachine();
+    }
+
+    /** Returns a builder for a member with these options and the given state machine. */
+    public <S extends MapStateMachine> RaftBuilder<MapCommand, Boolean, S> builder(S store, RaftifyConfig config)
+            throws ConfigException, IOException {
+        RaftBuilder<MapCommand, Boolean, S> builder = Raft.builder(store, MapCommand.CODEC, MapCommand.RESULT);
+        settings(config).accept(builder);
+        builder.olderMembers(olderMembers)
+                // Deletions and conditional writes require format level 2, so they are refused until all members run a
+                // release that can decode them.
+                .commandLevel(command -> command instanceof PutOrDeleteCommand ? 2 : 0)
+                .commandCheck(command -> check(command, store))
+                .maxEntryBytes(maxEntryBytes)
+                .formatter(Object::toString)
+                .snapshotFormatter(map ->
+                        map instanceof InMemoryMapStateMachine heap ? heap.pin().size() + " values" : "values on disk");
+        return dialect == null ? builder : builder.dialect(dialect);
+    }
+
+    private void check(MapCommand command, MapStateMachine store) {
+        if (olderMembers && command instanceof PutOrDeleteCommand) {
+            throw new CommandRefusedException(
+                    "members of an older version know no deletions and conditions: restart this"
+                            + " one without --older-members when all are upgraded");
+        }
+        if (!(store instanceof InMemoryMapStateMachine heap)) {
+            return;
+        }
+        // The default limit is 40% of the heap, because a member holds two copies of the state while it restores a
+        // snapshot.
+        long most = maxStateBytes == null ? Runtime.getRuntime().maxMemory() / 5 * 2 : maxStateBytes;
+        long used = heap.pin().heapBytes();
+        if (command.value() != null && used >= most) {
+            throw new CommandRefusedException("the state takes " + used + " bytes of memory, at most " + most
+                    + " are allowed: delete entries, or raise --max-state-bytes and the heap");
+        }
+    }
+
+    /** Returns the maximum size of a command in bytes. */
+    public int maxEntryBytes() {
+        return maxEntryBytes;
+    }
+}

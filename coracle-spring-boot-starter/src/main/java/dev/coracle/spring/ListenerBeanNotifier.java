@@ -1,0 +1,170 @@
+package dev.coracle.spring;
+
+import dev.coracle.RaftListener;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanCreationException;
+import org.springframework.beans.factory.BeanCurrentlyInCreationException;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.context.ApplicationEvent;
+import org.springframework.context.event.ApplicationListenerMethodAdapter;
+import org.springframework.context.support.AbstractApplicationContext;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotationAwareOrderComparator;
+
+/**
+ * Forwards the Raft member's notifications to the application's {@link RaftListener} beans.
+ *
+ * <p>The listener beans are created before the member, unless one of them depends on the member. Notifications are
+ * delayed for a short time until all beans exist. If a listener has to be called before that, any Spring events that it
+ * publishes are replayed to the {@code @EventListener} methods once Spring has registered them.
+ */
+final class ListenerBeanNotifier implements SmartInitializingSingleton, DisposableBean {
+    /**
+     * The maximum time for which notifications to {@link RaftListener} beans are delayed while other beans are being
+     * created. The delay is limited because the creation of a bean may itself be waiting for a notification.
+     */
+    static final Duration PATIENCE = Duration.ofSeconds(2);
+
+    private final ObjectProvider<RaftListener> beans;
+    private final AbstractApplicationContext context;
+    private final Duration patience;
+    private final CompletableFuture<List<RaftListener>> created = new CompletableFuture<>();
+
+    /**
+     * The {@link RaftListener} beans, if they could be created before the Raft member. Empty if one of them depends on
+     * the member.
+     */
+    private volatile List<RaftListener> early = List.of();
+
+    private volatile boolean deferred;
+
+    /**
+     * The Spring events that were published before all beans existed, and must be replayed. Each event is mapped to the
+     * Spring listeners that have already received it. Null once all beans exist. Guarded by {@code this}.
+     */
+    private @Nullable Map<ApplicationEvent, List<Object>> missed = new LinkedHashMap<>();
+
+    ListenerBeanNotifier(ObjectProvider<RaftListener> beans, AbstractApplicationContext context, Duration patience) {
+        this.beans = beans;
+        this.context = context;
+        this.patience = patience;
+    }
+
+    /**
+     * Returns the listeners to register with the Raft member that is being created: a single proxy that forwards to all
+     * {@link RaftListener} beans, or an empty list if there are no such beans.
+     */
+    List<RaftListener> forMember() {
+        try {
+            early = beans.orderedStream().toList();
+            if (early.isEmpty()) {
+                return early;
+            }
+        } catch (BeanCreationException e) {
+            if (!e.contains(BeanCurrentlyInCreationException.class)) {
+                throw e;
+            }
+            deferred = true;
+        }
+        // Use a dynamic proxy, so that methods added to RaftListener in the future are forwarded automatically.
+        return List.of((RaftListener) Proxy.newProxyInstance(
+                RaftListener.class.getClassLoader(),
+                new Class<?>[] {RaftListener.class},
+                (proxy, method, arguments) -> forward(method, arguments)));
+    }
+
+    private @Nullable Object forward(Method method, Object[] arguments) throws Exception {
+        if (method.getDeclaringClass() == Object.class) {
+            return method.invoke(this, arguments);
+        }
+        for (RaftListener listener : awaitListeners()) {
+            try {
+                List<Object> reached = eventListeners();
+                StartupEventBuffer.capture(event -> remember(event, reached), () -> method.invoke(listener, arguments));
+            } catch (InvocationTargetException e) {
+                LoggerFactory.getLogger(ListenerBeanNotifier.class)
+                        .error("a listener threw; the member continues", e.getCause());
+            }
+        }
+        return null;
+    }
+
+    private List<RaftListener> awaitListeners() {
+        try {
+            return created.copy()
+                    .orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        } catch (CompletionException timeout) {
+            if (!deferred) {
+                created.complete(early);
+            }
+            return created.join();
+        }
+    }
+
+    private List<Object> eventListeners() {
+        try {
+            return List.copyOf(context.getApplicationListeners());
+        } catch (RuntimeException concurrentRegistration) {
+            // Spring's listener collection is not thread-safe and was modified concurrently. Assume that no listener
+            // has received the event, because delivering it twice is better than losing it.
+            return List.of();
+        }
+    }
+
+    private synchronized void remember(ApplicationEvent event, List<Object> reached) {
+        if (missed != null) {
+            missed.put(event, reached);
+        }
+    }
+
+    /**
+     * Replays the Spring events that were published before the {@code @EventListener} methods were registered. The
+     * method is synchronized so that newer events cannot overtake the replayed ones.
+     */
+    @Override
+    public synchronized void afterSingletonsInstantiated() {
+        if (missed != null) {
+            missed.forEach((event, reached) -> eventListeners().stream()
+                    .filter(listener -> !reached.contains(listener))
+                    .sorted(AnnotationAwareOrderComparator.INSTANCE)
+                    .forEach(listener -> replay(event, listener)));
+        }
+        missed = null;
+        created.complete(deferred ? beans.orderedStream().toList() : early);
+    }
+
+    private static void replay(ApplicationEvent event, Object listener) {
+        try {
+            if (listener instanceof ApplicationListenerMethodAdapter method
+                    && method.supportsEventType(ResolvableType.forInstance(event))) {
+                method.onApplicationEvent(event);
+            }
+        } catch (RuntimeException e) {
+            LoggerFactory.getLogger(ListenerBeanNotifier.class)
+                    .error("an event listener threw; the member continues", e);
+        }
+    }
+
+    /**
+     * Unblocks the Raft member's listener thread, which would otherwise keep waiting for the beans if the application
+     * fails to start.
+     */
+    @Override
+    public void destroy() {
+        created.complete(List.of());
+    }
+}

@@ -1,0 +1,157 @@
+package dev.coracle.spring;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.PropertyMatches;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.BindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
+import org.springframework.boot.context.properties.bind.handler.NoUnboundElementsBindHandler;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
+import org.springframework.core.env.Environment;
+
+/**
+ * Fails the startup on misspelled or malformed properties that Spring would silently ignore or misread. Such a mistake
+ * could make a member start without its data, outside its cluster, or without TLS.
+ */
+final class RaftPropertyValidator {
+    /**
+     * A setting for which falling back to the default would silently change the member's data, membership or security.
+     *
+     * @param synonyms a regular expression for the names that other programs use for this setting
+     */
+    private record Critical(String setting, boolean isSet, String synonyms) {
+        boolean resembles(String name) {
+            int typos = Math.min(2, (name.length() + 1) / 5);
+            String[] similar =
+                    PropertyMatches.forField(name, RaftProperties.class, typos).getPossibleMatches();
+            return name.matches(synonyms)
+                    || List.of(similar).contains(setting)
+                    || Arrays.equals(
+                            name.chars().sorted().toArray(),
+                            setting.chars().sorted().toArray());
+        }
+    }
+
+    /**
+     * Matches signs of a mangled path: shell syntax, an unresolved placeholder, invisible characters, or UTF-8 that was
+     * read as Latin-1.
+     */
+    private static final Pattern MANGLED =
+            Pattern.compile("^[~\"']|\\$[{(\\w]|\\h$|[\\p{Cc}\\ufffd]|[\\xc2-\\xf4][\\x80-\\xbf]");
+
+    private RaftPropertyValidator() {}
+
+    /**
+     * Validates the properties of the application's member or of the store, and throws an
+     * {@link IllegalArgumentException} that names an invalid property.
+     *
+     * @param isCustomized whether the application customizes the member's builder. If so, unknown properties cause only
+     *     warnings, because the application may read them itself
+     */
+    static void run(
+            ConfigurableRaftGroup group, RaftProperties properties, Environment environment, boolean isCustomized) {
+        checkNames(group, environment, isCustomized ? List.of() : critical(properties));
+        checkDirectory(group, properties);
+    }
+
+    /** Logs a warning for each unknown property, without failing. Used for an application that has no member. */
+    static void warnOfUnknown(Environment environment) {
+        checkNames(ConfigurableRaftGroup.APPLICATION, environment, List.of());
+    }
+
+    private static void checkNames(ConfigurableRaftGroup group, Environment environment, List<Critical> settings) {
+        try {
+            Binder.get(environment)
+                    .bind(
+                            group.prefix(),
+                            Bindable.of(RaftProperties.class),
+                            new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter()));
+        } catch (BindException e) {
+            // Report unknown properties, and ignore all other binding failures. Spring has already bound these
+            // properties successfully. Another failure here therefore only means that the application uses custom
+            // converters, which this Binder does not have.
+            if (e.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
+
+                unbound.getUnboundProperties().stream()
+                        .filter(property -> !isBoundElsewhere(group, property.getName()))
+                        .forEach(property -> checkUnknown(group, property, settings));
+            }
+        }
+    }
+
+    private static void checkDirectory(ConfigurableRaftGroup group, RaftProperties properties) {
+        Path directory = properties.dataDirectory();
+        if (directory != null
+                && !properties.inMemory()
+                && !Files.isDirectory(directory)
+                && MANGLED.matcher(directory.toString()).find()) {
+            throw new IllegalArgumentException(group.nameOf("dataDirectory") + ": \"" + directory
+                    + "\" has a ~, a variable, quotes, or invisible or wrongly decoded characters; correct the path, or create"
+                    + " the directory if that is its name");
+        }
+    }
+
+    private static boolean isBoundElsewhere(ConfigurableRaftGroup group, ConfigurationPropertyName name) {
+        return switch (group) {
+            case APPLICATION ->
+                StoreConfiguredCondition.isSetting(name)
+                        || HostProperties.isSetting(name)
+                        || RocksDbProperties.isSetting(name);
+            case STORE ->
+                Arrays.stream(StoreProperties.class.getRecordComponents())
+                        .anyMatch(own -> name.equals(ConfigurationPropertyName.of(group.nameOf(own.getName()))));
+        };
+    }
+
+    private static List<Critical> critical(RaftProperties given) {
+        boolean hasPeers = given.founders() != null
+                || given.members() != null
+                || given.join() != null
+                || given.bootstrap() != null;
+        return List.of(
+                new Critical("join", hasPeers, "join.*|peeraddr"),
+                new Critical("members", hasPeers, "companions"),
+                new Critical("bootstrap", hasPeers, ""),
+                new Critical("founders", hasPeers, ""),
+                new Critical("replaces", given.replaces() != null, ""),
+                new Critical("learner", given.learner(), ""),
+                new Critical("clusterName", given.clusterName() != null, ""),
+                new Critical("dialect", given.dialect() != null, ""),
+                new Critical("requireData", given.requireData(), ""),
+                new Critical("ssl", given.sslBundle() != null, "(ssl|tls).*"),
+                new Critical("certificateRoles", given.certificateRoles(), "certroles"));
+    }
+
+    /**
+     * Handles a property under Coracle's prefix that is not one of Coracle's settings. Throws if the name looks like a
+     * misspelling of a critical setting that is unset. Otherwise only logs a warning, because applications may keep
+     * their own properties under the prefix.
+     */
+    private static void checkUnknown(
+            ConfigurableRaftGroup group, ConfigurationProperty property, List<Critical> settings) {
+        int depth = ConfigurationPropertyName.of(group.prefix()).getNumberOfElements();
+        String name = property.getName().getElement(depth, ConfigurationPropertyName.Form.UNIFORM);
+        String text = property.getName() + " (" + property.getOrigin() + "): is not a setting of Coracle";
+        for (Critical critical : settings) {
+            if (!critical.isSet() && critical.resembles(name)) {
+                throw new IllegalArgumentException(
+                        text + "; correct or remove it, see " + group.nameOf(critical.setting()));
+            }
+        }
+        // Avoid duplicate warnings. The check of the prefix "coracle" already warns of unknown names directly under
+        // "coracle.store". The separate check of "coracle.store" therefore warns only of unknown names that are nested
+        // inside a known store setting.
+        if (group == ConfigurableRaftGroup.APPLICATION || StoreConfiguredCondition.isSetting(property.getName())) {
+            LogFactory.getLog(RaftPropertyValidator.class).warn(text);
+        }
+    }
+}

@@ -1,6 +1,0 @@
-package dev.coracle.testkit.internal.base;
-
-/** An {@link Error} that simulates a bug in the application's code. */
-public final class BugError extends StackOverflowError {
-    private static final long serialVersionUID = 1L;
-}

@@ -1,0 +1,134 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.testkit.Invariant;
+import dev.coracle.testkit.SeedReport;
+import dev.coracle.testkit.Violation;
+import dev.coracle.testkit.internal.base.FaultAndOperationFilter;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.operations.AdminOperationType;
+import dev.coracle.testkit.internal.operations.AdminScenarioRunner;
+import dev.coracle.testkit.internal.operations.ApplicationUnderTest;
+import dev.coracle.testkit.internal.operations.HostInfrastructure;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * A simulation run, for one seed, in which an operator performs the documented administrative operations while an
+ * application is running. The operation numbers in a {@code Plan} refer to these administrative operations here, not to
+ * client requests.
+ */
+public final class AdminOperationsSimulation implements SeededSimulationRun {
+    private static final int ROUNDS = 2;
+    private static final int STEPS = 8;
+
+    /**
+     * The number of operation types that are chosen for one run. With only a few types, a run is likely to execute each
+     * pair of types concurrently, including two operations of the same type.
+     */
+    private static final int KINDS = 5;
+
+    private final long seed;
+    private final FaultAndOperationFilter plan;
+    private final SplittableRandom random;
+    private final SimulationEnvironment processes;
+    private final SimulatedHostInfrastructure site;
+    private final AdminScenarioRunner course;
+
+    /** Creates the application of one run. */
+    public interface Businesses {
+        ApplicationUnderTest open(HostInfrastructure site, SplittableRandom random);
+    }
+
+    public AdminOperationsSimulation(long seed, Options options, Businesses businesses) {
+        this.seed = seed;
+        plan = options.plan();
+        random = new SplittableRandom(seed);
+        processes = new SimulationEnvironment(random.nextLong());
+        if (options.diary() != null) {
+            processes.setDiary(options.diary());
+        }
+        site = new SimulatedHostInfrastructure(processes, options, random.split());
+        course = new AdminScenarioRunner(site, businesses.open(site, random.split()));
+    }
+
+    @Override
+    public SeedReport run() {
+        List<AdminOperationType> kinds = new ArrayList<>(List.of(AdminOperationType.CREATE, AdminOperationType.BACKUP));
+        // Choose one operation type by the seed's remainder instead of randomly, so that a series of consecutive seeds
+        // covers every type.
+        kinds.add(AdminOperationType.values()[Math.floorMod(seed, AdminOperationType.values().length)]);
+        for (int kind = 1; kind < KINDS; kind++) {
+            kinds.add(AdminOperationType.values()[random.nextInt(AdminOperationType.values().length)]);
+        }
+        CompletableFuture<Optional<Violation>> end = new CompletableFuture<>();
+        site.spawn(() -> {
+            try {
+                course.begin(random.split());
+                IntStream.range(0, ROUNDS).forEach(round -> course.round(stepsOf(round, kinds)));
+                end.complete(Optional.empty());
+            } catch (Violation violation) {
+                end.complete(Optional.of(violation));
+            }
+        });
+        CommonSimulationSteps.require(
+                Invariant.EVERY_REQUEST_ENDS,
+                processes.runUntilDone(end, SimulationTimeouts.RECOVERY_LIMIT.multipliedBy(5)),
+                "an operation does not end");
+        end.join().ifPresent(violation -> {
+            throw violation;
+        });
+        return new SeedReport(
+                seed,
+                processes.network().trace(),
+                processes.time(),
+                processes.happened(),
+                0,
+                site.injected(),
+                course.requests(),
+                course.answeredRequests(),
+                0,
+                0,
+                processes.network().lost());
+    }
+
+    private List<AdminScenarioRunner.Step> stepsOf(int round, List<AdminOperationType> kinds) {
+        List<AdminScenarioRunner.Step> steps = new ArrayList<>();
+        for (int number = round * STEPS; number < (round + 1) * STEPS; number++) {
+            AdminScenarioRunner.Step step =
+                    new AdminScenarioRunner.Step(kinds.get(random.nextInt(kinds.size())), random.nextLong());
+            if (plan.hasOperation(number)) {
+                site.note("operation " + number + " is " + step.operation());
+                steps.add(step);
+            }
+        }
+        return steps;
+    }
+
+    @Override
+    public BitSet injectedNumbers() {
+        return site.injectedNumbers();
+    }
+
+    @Override
+    public int operations() {
+        return ROUNDS * STEPS;
+    }
+
+    @Override
+    public Set<String> callsDuringFaults() {
+        return course.performed().stream().map(AdminOperationType::name).collect(Collectors.toSet());
+    }
+
+    @Override
+    public void close() {
+        processes.close();
+    }
+}

@@ -1,0 +1,55 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.RaftClient;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.testkit.internal.cluster.RaftGroupTracker;
+import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.effects.SideEffectCommand;
+import dev.coracle.testkit.internal.effects.SideEffectCountingStateMachine;
+import dev.coracle.testkit.internal.effects.SimulatedEventConsumer;
+import dev.coracle.testkit.internal.world.SimProcess;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/** The cluster of an {@link OutboxAndTimerSimulation}, which consists of either standalone members or multi-group hosts. */
+interface OutboxClusterFixture {
+    /** The settings that were randomly chosen for a run. A limit of 0 means the default limit. */
+    record Choices(
+            SideEffectCountingStateMachine.Rules rules,
+            SimulatedEventConsumer receiver,
+            boolean onDisk,
+            int snapshotEntries,
+            int catchUpEntries,
+            int since,
+            long maxEffectBytes,
+            Duration keepKeys) {}
+
+    SimulatedDeployment<?, ?> cluster();
+
+    /** Returns the run's Raft groups. A group's position in the list is its number in the run's {@code Layout}. */
+    List<? extends RaftGroupTracker<SideEffectCommand, Long>> groups();
+
+    /** Returns the process in which the remote client runs. */
+    SimProcess clientProcess();
+
+    RaftClient<SideEffectCommand, Long> client(int group);
+
+    /** Returns the administrative API for a group's effects. Its calls run in the remote client's process. */
+    EffectsControl control(int group);
+
+    /** Closes the remote clients, for example because a restore has replaced the cluster that they know. */
+    void discardClients();
+
+    /** Starts a backup while the clients keep sending requests. Does nothing for a cluster of standalone members. */
+    default void backUp(int host) {}
+
+    /**
+     * Simulates the loss of the whole cluster, and then starts one member or host from an older state.
+     *
+     * @param meanwhile runs the clients' workload for a while
+     * @return whether event publishing, which a restore normally suspends, has already been resumed
+     */
+    boolean restoreOlderState(SimulatedOperator operator, Runnable meanwhile, SplittableRandom random);
+}

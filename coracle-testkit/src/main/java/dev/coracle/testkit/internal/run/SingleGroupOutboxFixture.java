@@ -1,0 +1,116 @@
+package dev.coracle.testkit.internal.run;
+
+import dev.coracle.ClusterClient;
+import dev.coracle.Codec;
+import dev.coracle.Raft;
+import dev.coracle.RaftBuilder;
+import dev.coracle.RaftClient;
+import dev.coracle.StateMachine;
+import dev.coracle.StoreRevisions;
+import dev.coracle.effects.EffectsControl;
+import dev.coracle.testkit.internal.application.DiskStateMachineFactory;
+import dev.coracle.testkit.internal.base.SimulationTimeouts;
+import dev.coracle.testkit.internal.cluster.SimulatedDeployment;
+import dev.coracle.testkit.internal.cluster.SimulatedOperator;
+import dev.coracle.testkit.internal.cluster.SingleGroupCluster;
+import dev.coracle.testkit.internal.effects.SideEffectCommand;
+import dev.coracle.testkit.internal.effects.SideEffectCountingStateMachine;
+import dev.coracle.testkit.internal.world.SimProcess;
+import dev.coracle.testkit.internal.world.SimulationEnvironment;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one {@link SideEffectCountingStateMachine} state machine on a cluster of standalone members. */
+final class SingleGroupOutboxFixture implements OutboxClusterFixture {
+    private final SingleGroupCluster<SideEffectCommand, Long> cluster;
+    private final SimulationEnvironment processes;
+    private final SimProcess outside;
+    private @Nullable RaftClient<SideEffectCommand, Long> client;
+    private @Nullable ClusterClient console;
+
+    SingleGroupOutboxFixture(SimulationEnvironment processes, Choices choices, SplittableRandom random) {
+        this.processes = processes;
+        cluster = new SingleGroupCluster<>(
+                processes,
+                SideEffectCommand.CODEC,
+                Codec.int64(),
+                host -> SideEffectCountingStateMachine.of(choices.rules(), 0, false),
+                builder -> builder);
+        cluster.setBuilders((host, machine) -> {
+            RaftBuilder<SideEffectCommand, Long, StateMachine<SideEffectCommand, Long>> builder = Raft.builder(
+                            machine, SideEffectCommand.CODEC, Codec.int64())
+                    .snapshotEntries(choices.snapshotEntries())
+                    .catchUpEntries(choices.catchUpEntries())
+                    .heartbeatTicks(3)
+                    .applicationVersion(choices.since())
+                    .effectsSince(choices.since())
+                    .keepKeys(choices.keepKeys())
+                    .publisher(
+                            SideEffectCountingStateMachine.TOPIC,
+                            choices.receiver().publisherOf(host));
+            return choices.maxEffectBytes() == 0 ? builder : builder.maxEffectBytes(choices.maxEffectBytes());
+        });
+        if (choices.onDisk()) {
+            cluster.setDiskMachines(new DiskStateMachineFactory(processes, random, cluster::directory));
+        }
+        outside = processes.bootClient();
+    }
+
+    @Override
+    public SimulatedDeployment<?, ?> cluster() {
+        return cluster;
+    }
+
+    @Override
+    public List<SingleGroupCluster<SideEffectCommand, Long>> groups() {
+        return List.of(cluster);
+    }
+
+    @Override
+    public SimProcess clientProcess() {
+        return outside;
+    }
+
+    @Override
+    public RaftClient<SideEffectCommand, Long> client(int group) {
+        if (client == null) {
+            client = RaftClient.builder(SideEffectCommand.CODEC, Codec.int64())
+                    .addresses(processes.addresses())
+                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
+                    .open(outside.world());
+        }
+        return client;
+    }
+
+    @Override
+    public EffectsControl control(int group) {
+        if (console == null) {
+            console = ClusterClient.builder()
+                    .addresses(processes.addresses())
+                    .requestTimeout(SimulationTimeouts.REQUEST_TIMEOUT)
+                    .open(outside.world());
+        }
+        cluster.calls().note("ClusterClient.effects/0");
+        return console.effects();
+    }
+
+    @Override
+    public void discardClients() {
+        if (client != null) {
+            outside.after(0, client::close);
+        }
+        if (console != null) {
+            outside.after(0, console::close);
+        }
+        client = null;
+        console = null;
+    }
+
+    @Override
+    public boolean restoreOlderState(SimulatedOperator operator, Runnable meanwhile, SplittableRandom random) {
+        var unused = new MemberDisasterScenarios(cluster, operator, random)
+                .replaceByOlderState(StoreRevisions.LARGE, meanwhile);
+        return false;
+    }
+}

@@ -1,0 +1,28 @@
+package dev.coracle.transport.grpc.internal.calls;
+
+import dev.coracle.transport.grpc.internal.bundles.ConnectionScheduler;
+import dev.coracle.transport.grpc.internal.support.NetworkThreads;
+import io.grpc.Deadline;
+
+/** Provides the clock and the timers for request batching, and runs their tasks on the transport's control threads. */
+record NetworkTaskScheduler(NetworkThreads threads) implements ConnectionScheduler {
+    @Override
+    public long nanoTime() {
+        return Deadline.getSystemTicker().nanoTime();
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        threads.control.execute(task);
+    }
+
+    @Override
+    public void schedule(Runnable task, long delayNanos) {
+        var unused = threads.atDeadline(delayNanos, task);
+    }
+
+    @Override
+    public boolean isClosing() {
+        return threads.control.isShutdown();
+    }
+}

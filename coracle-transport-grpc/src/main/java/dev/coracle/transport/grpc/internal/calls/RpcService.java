@@ -1,0 +1,146 @@
+package dev.coracle.transport.grpc.internal.calls;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.transport.grpc.Admission;
+import dev.coracle.transport.grpc.CallHandler;
+import dev.coracle.transport.grpc.Connection;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistration;
+import dev.coracle.transport.grpc.internal.local.LocalGroupRegistry;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.port.GroupRequestQuota;
+import dev.coracle.transport.grpc.internal.wire.CallRequest;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the cluster and the caller of a {@link CallRequest}, and passes it to the {@link CallHandler} of its group. */
+public final class RpcService implements RequestDispatcher.Handler {
+    private final GrpcSettings config;
+    private final LocalGroupRegistry groups;
+
+    public RpcService(GrpcSettings config, LocalGroupRegistry groups) {
+        this.config = config;
+        this.groups = groups;
+    }
+
+    @Override
+    public void handle(byte[] bytes, Connection connection, RequestDispatcher.Reply reply) throws CodecException {
+        CallRequest request = CallRequest.CODEC.decode(bytes);
+        handlerFor(request, connection).handle(request.payload().array(), connection, reply);
+    }
+
+    /** Checks whether all of the requests can be handled without blocking; see {@link CallHandler#neverBlocks}. */
+    boolean neverBlocks(List<CallRequest> requests) {
+        for (CallRequest request : requests) {
+            LocalGroupRegistration group = groups.ofCluster(request.clusterId());
+            if (group == null || !group.callHandler.neverBlocks(request.kind())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Validates a request, and returns a handler for its payload. The handler can be reused for other requests with the
+     * same kind, caller and cluster.
+     */
+    RequestDispatcher.Handler handlerFor(CallRequest request, Connection connection) {
+        LocalGroupRegistration group = groups.ofCluster(request.clusterId());
+        if (group == null) {
+            Status unknown = unknownCluster(request.clusterId());
+            return (payload, same, reply) -> reply.refused(unknown);
+        }
+        Status refusal;
+        try {
+            refusal = refusal(request, group, connection);
+        } catch (RuntimeException e) {
+            // Return a handler that rethrows the exception, so that the dispatcher reports it like any other failure of
+            // a handler.
+            return (payload, same, reply) -> {
+                throw e;
+            };
+        }
+        CallHandler callHandler = group.callHandler;
+        long from = request.from();
+        int kind = request.kind();
+        return (payload, same, reply) -> {
+            if (refusal != null) {
+                reply.refused(refusal);
+                return;
+            }
+            boolean essential = callHandler.isEssential(kind);
+            GroupRequestQuota share = essential ? null : group.requests;
+            if (reply.admit(from != 0, essential) && (share == null || reply.admit(share, payload.length))) {
+                callHandler.handle(from, kind, payload, responder(reply));
+            }
+        };
+    }
+
+    /**
+     * Returns the error for a request with an unknown cluster ID. A host cannot tell whether the ID belongs to another
+     * cluster, or to a group that runs only on other hosts. Its error message therefore mentions both cases.
+     */
+    private Status unknownCluster(long clusterId) {
+        String text = PeerAdmission.mismatch(RefusalCode.CLUSTER, "cluster", config.clusterId, clusterId)
+                .text();
+        return Status.FAILED_PRECONDITION.withDescription(
+                config.host ? text + ", and no group with that cluster id runs on this host" : text);
+    }
+
+    private @Nullable Status refusal(CallRequest request, LocalGroupRegistration group, Connection connection) {
+        Admission admission = config.admission;
+        // For a request to the root group, check that the cluster runs the kind of application that the caller expects.
+        // Other groups need no check, because their callers must first have asked the root group for the group's
+        // cluster ID.
+        Verdict kind =
+                group.id == LocalGroupRegistration.ROOT ? admission.admitKind(request.clusterKind()) : Verdict.ACCEPTED;
+        if (!kind.isAccepted()) {
+            return Status.FAILED_PRECONDITION.withDescription(GrpcStatusTranslator.OTHER_KIND + kind.text());
+        }
+        long node = config.nodeOf(request.from());
+        if (node == 0 && request.from() != 0) {
+            // The sender claims to be a member, but the host ID in the lower 32 bits of its member ID is 0. Reject the
+            // request. It would otherwise get only the weaker admission check for clients, and then be treated as
+            // coming from a member.
+            return Status.PERMISSION_DENIED.withDescription("from: " + Long.toUnsignedString(request.from())
+                    + " must be 0, or have the id of a host as its lower half");
+        }
+        Verdict verdict = admission.admitCall(node, request.kind(), connection);
+        return verdict.isAccepted() ? null : Status.PERMISSION_DENIED.withDescription(verdict.text());
+    }
+
+    private static CallHandler.Responder responder(RequestDispatcher.Reply reply) {
+        return new CallHandler.Responder() {
+            @Override
+            public void answer(byte[] response) {
+                reply.done(LazilySerializedPayload.of(response));
+            }
+
+            @Override
+            public void answerOrRepeat(byte[] response, Duration patience) {
+                reply.doneOrRetry(LazilySerializedPayload.of(response), patience);
+            }
+
+            @Override
+            public void waits() {
+                reply.waits();
+            }
+
+            @Override
+            public void refuse(String text) {
+                reply.refused(Status.ABORTED.withDescription(text));
+            }
+
+            @Override
+            public void unknown(String text) {
+                reply.failed(Status.UNKNOWN.withDescription(text));
+            }
+        };
+    }
+}

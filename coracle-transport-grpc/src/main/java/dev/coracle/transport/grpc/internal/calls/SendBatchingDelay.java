@@ -1,0 +1,52 @@
+package dev.coracle.transport.grpc.internal.calls;
+
+import dev.coracle.transport.grpc.internal.wire.CallPart;
+import io.grpc.Deadline;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Briefly delays sending, so that more requests or responses can be added to a frame. Without the delay, the sender
+ * thread often preempts the producing thread after the first item, and every item is sent in its own frame. Used only
+ * by the sender thread.
+ */
+final class SendBatchingDelay {
+    /**
+     * The time limit for yielding the CPU to threads that may add data to a frame. If yielding takes longer and the
+     * frame is still less than half full, the CPU has probably gone to unrelated threads, and yielding is suspended for
+     * a while.
+     */
+    private static final long SLOW_YIELD_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+    /** If {@code Thread.yield()} was slow, the sender stops yielding for this multiple of the time lost. */
+    private static final int PAUSE_FACTOR = 32;
+
+    private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The time until which the sender does not yield the CPU to fill frames. */
+    private Deadline pauseEnd = Deadline.after(0, TimeUnit.NANOSECONDS);
+
+    /**
+     * Yields the CPU repeatedly, for as long as other threads keep queuing data and less than a full frame is queued.
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // Thread.yield() affects only frame sizes, not correctness.
+    void await(LongSupplier queuedBytes, long fullBytes) {
+        if (!pauseEnd.isExpired()) {
+            return;
+        }
+        Deadline slow = Deadline.after(SLOW_YIELD_NANOS, TimeUnit.NANOSECONDS);
+        long seen = 0;
+        for (long bytes = queuedBytes.getAsLong(); bytes > seen && bytes < fullBytes; bytes = queuedBytes.getAsLong()) {
+            seen = bytes;
+            Thread.yield();
+            if (slow.isExpired()) {
+                if (queuedBytes.getAsLong() < CallPart.FRAME_BYTES / 2) {
+                    long tookNanos = SLOW_YIELD_NANOS - slow.timeRemaining(TimeUnit.NANOSECONDS);
+                    long pauseNanos = Math.min(PAUSE_FACTOR * tookNanos, MAX_PAUSE_NANOS);
+                    pauseEnd = Deadline.after(pauseNanos, TimeUnit.NANOSECONDS);
+                }
+                return;
+            }
+        }
+    }
+}

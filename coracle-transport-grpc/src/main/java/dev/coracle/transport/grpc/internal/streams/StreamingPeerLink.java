@@ -1,0 +1,432 @@
+package dev.coracle.transport.grpc.internal.streams;
+
+import dev.coracle.codec.CodecException;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.RefusalCode;
+import dev.coracle.transport.grpc.Verdict;
+import dev.coracle.transport.grpc.internal.dial.Dialer;
+import dev.coracle.transport.grpc.internal.frames.FrameConnection;
+import dev.coracle.transport.grpc.internal.frames.FramedClientCall;
+import dev.coracle.transport.grpc.internal.local.GrpcSettings;
+import dev.coracle.transport.grpc.internal.local.LocalIdentity;
+import dev.coracle.transport.grpc.internal.local.PeerAdmission;
+import dev.coracle.transport.grpc.internal.support.GrpcBufferThresholds;
+import dev.coracle.transport.grpc.internal.support.ProgressWatchdog;
+import dev.coracle.transport.grpc.internal.support.SingleThreadScheduler;
+import dev.coracle.transport.grpc.internal.support.TransportLogging;
+import dev.coracle.transport.grpc.internal.wire.GrpcMethods;
+import dev.coracle.transport.grpc.internal.wire.GrpcStatusTranslator;
+import dev.coracle.transport.grpc.internal.wire.HandshakeCodec;
+import dev.coracle.transport.grpc.internal.wire.HandshakeReply;
+import dev.coracle.transport.grpc.internal.wire.LazilySerializedPayload;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.netty.util.NetUtil;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends Raft messages to a Coracle node over one long-lived call, which carries a handshake followed by batches of
+ * messages. Whenever the call is writable, the queued messages are sent as one frame.
+ *
+ * <p>The call starts over gRPC, which all releases support. If the peer's handshake response offers a
+ * {@link FrameConnection}, the link switches to one before it sends any message.
+ *
+ * <p>DNS caches may keep the old IP address of a peer that has moved. If the peer is unreachable under its host name,
+ * every second attempt therefore uses the source IP address of the peer's own connection to this node. That address
+ * could belong to a proxy, so RPCs to the peer use it only after a handshake there has succeeded.
+ */
+public final class StreamingPeerLink extends PeerLink {
+    private static final Logger LOG = LoggerFactory.getLogger(TransportLogging.LOGGER_NAME);
+
+    /**
+     * The number of outgoing bytes that gRPC may buffer. Further messages wait in this link's bounded queue, and are
+     * later sent as one batch.
+     */
+    private static final int READY_BYTES = 256 << 10;
+
+    /**
+     * The delay before reconnecting after a connection was lost. If the peer's process is exiting, the delay gives it
+     * time to close its port, so that the new connection is refused immediately.
+     */
+    private static final int REDIAL_MILLIS = 5;
+
+    private final Dialer dialer;
+    private final LocalIdentity identity;
+
+    private @Nullable Attempt current;
+    private Verdict lastRefusal = Verdict.ACCEPTED;
+
+    /**
+     * Whether the last {@code FrameConnection} ended before the peer accepted its handshake. If so, the next connection
+     * attempt uses only gRPC.
+     */
+    private boolean framesFailed;
+
+    private volatile @Nullable SocketAddress snapshotAddress;
+
+    private final Supplier<@Nullable InetAddress> source;
+
+    /** Whether the last attempt used the peer's host name and was not accepted. */
+    private boolean nameFailed;
+
+    /**
+     * Whether the peer has accepted a connection since the last failure to connect. If so, the next refused TCP
+     * connection suggests that the peer's process has just ended.
+     */
+    private boolean wasAccepted;
+
+    /**
+     * Whether to reconnect without a backoff when the connection is next lost. The flag is cleared after one such
+     * reconnect, and is set again when a connection has proven stable.
+     */
+    private boolean redialsAtOnce = true;
+
+    /**
+     * Creates a link that is not connected yet.
+     *
+     * @param source supplies the IP address from which the peer is connected to this node, or null if it is not
+     *     connected
+     */
+    public StreamingPeerLink(
+            GrpcSettings config,
+            SendQueue queue,
+            SingleThreadScheduler scheduler,
+            Dialer dialer,
+            LocalIdentity identity,
+            long peer,
+            Supplier<@Nullable InetAddress> source) {
+        super(config, queue, scheduler, peer);
+        this.dialer = dialer;
+        this.identity = identity;
+        this.source = source;
+    }
+
+    @Override
+    protected void connect(String target) {
+        ManagedChannel channel = dialer.channel(target);
+        HostPort named = HostPort.parse(target, "address");
+        boolean isName = NetUtil.createByteArrayFromIpAddressString(named.host()) == null;
+        InetAddress guess = nameFailed && isName && dialer.supportsFrames() ? source.get() : null;
+        nameFailed = guess == null;
+        if (guess != null) {
+            beginFrames(target, channel, new InetSocketAddress(guess, named.port()), guess);
+            return;
+        }
+        ClientCall<LazilySerializedPayload, byte[]> call = channel.newCall(
+                GrpcMethods.MESSAGES.client,
+                GrpcBufferThresholds.with(CallOptions.DEFAULT.withExecutor(Runnable::run), READY_BYTES));
+        begin(new Attempt(target, channel, call, null, null));
+    }
+
+    private void beginFrames(String target, ManagedChannel channel, SocketAddress remote, @Nullable InetAddress guess) {
+        FramedClientCall call =
+                dialer.newFramedCall(remote, target, FrameConnection.PREFACE, config.maxFrameBytes, Runnable::run);
+        begin(new Attempt(target, channel, call, remote, guess));
+        InetAddress own = identity.listenAddress.getAddress();
+        if (!own.isAnyLocalAddress()) {
+            // Tell the peer which IP address this node listens on. The peer cannot infer it from the connection,
+            // because a machine with several IP addresses may connect from a different one.
+            call.sendLocation(own);
+        }
+    }
+
+    private void begin(Attempt attempt) {
+        current = attempt;
+        ClientCall<LazilySerializedPayload, byte[]> call = attempt.call;
+        call.start(attempt, new Metadata());
+        call.request(1);
+        call.sendMessage(LazilySerializedPayload.of(HandshakeCodec.INSTANCE, identity.handshakeWith(peer)));
+    }
+
+    @Override
+    protected void disconnect(String reason) {
+        framesFailed = false;
+        snapshotAddress = null;
+        if (current != null) {
+            Attempt attempt = current;
+            current = null;
+            attempt.end();
+            attempt.call.cancel(reason, null);
+        }
+    }
+
+    @Override
+    int retryDelayMillis() {
+        if (wasAccepted && redialsAtOnce) {
+            redialsAtOnce = false;
+            return REDIAL_MILLIS;
+        }
+        return super.retryDelayMillis();
+    }
+
+    @Override
+    protected boolean isConnected() {
+        return current != null;
+    }
+
+    @Override
+    protected void finish() {
+        if (current != null) {
+            // Half-close the call to signal that no more messages follow. The peer then closes the call.
+            current.end();
+            current.call.halfClose();
+            current = null;
+        }
+    }
+
+    @Override
+    public @Nullable SocketAddress snapshotAddress() {
+        return snapshotAddress;
+    }
+
+    @Override
+    protected void pump() {
+        Attempt attempt = current;
+        if (attempt == null || !attempt.accepted) {
+            return;
+        }
+        if (attempt.generation != dialer.generation()) {
+            replace(attempt);
+            return;
+        }
+        while (!queue.isEmpty() && attempt.call.isReady()) {
+            attempt.call.sendMessage(queue.nextFrame());
+        }
+    }
+
+    /**
+     * Ends the current connection and opens a new one immediately, without a backoff. Outgoing messages stay queued
+     * until the new connection is ready.
+     */
+    private void replace(Attempt attempt) {
+        finish();
+        if (attempt.framed == null) {
+            connect(attempt.target);
+        } else {
+            beginFrames(attempt.target, dialer.channel(attempt.target), attempt.framed, attempt.guess);
+        }
+    }
+
+    private void onReply(Attempt attempt, byte[] bytes) {
+        if (attempt != current) {
+            // This response belongs to a call that has been replaced. Discard it but keep reading, because that call
+            // closes only after all its responses have been read.
+            attempt.call.request(1);
+            return;
+        }
+        attempt.watchdog.progressed();
+        HandshakeReply reply;
+        try {
+            reply = HandshakeReply.CODEC.decode(bytes);
+        } catch (CodecException e) {
+            abandon(attempt, "the peer's reply is malformed: " + e.getMessage());
+            return;
+        }
+        if (attempt.accepted) {
+            onKeepalive(attempt, reply);
+            return;
+        }
+        Verdict verdict = explained(reply.verdict());
+        if (verdict.isAccepted()) {
+            verdict = config.admission.admitReceiver(peer, reply.incarnation());
+        }
+        SocketAddress remote = attempt.call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        if (verdict.isAccepted()
+                && reply.frames() >= HandshakeReply.MESSAGES
+                && mayUseFrames(attempt)
+                && remote != null) {
+            finish();
+            beginFrames(attempt.target, attempt.channel, remote, null);
+            // The link is switching from gRPC to a frame connection. Keep reading from the gRPC call, because an unread
+            // response would keep that call open and its buffer allocated.
+            attempt.call.request(1);
+        } else if (verdict.isAccepted()) {
+            snapshotAddress = reply.frames() >= HandshakeReply.SNAPSHOTS ? attempt.framed : null;
+            onAccepted(attempt, reply.incarnation());
+        } else if (attempt.guess != null) {
+            // This attempt used a guessed IP address instead of the peer's host name. The node that refused the
+            // handshake may therefore not be the peer, so treat the refusal as a failure to connect.
+            abandon(attempt, "the peer is not at " + attempt.guess.getHostAddress() + " either");
+        } else {
+            // Another node may have taken over the peer's IP address, so the next attempt resolves the name again.
+            dialer.discard(attempt.target, attempt.channel);
+            if (verdict.code() == RefusalCode.RECEIVER) {
+                // A different node is listening at the peer's address. Also close the RPC connections to that address,
+                // because that node would otherwise keep getting requests that are meant for the peer.
+                dialer.forget(attempt.target);
+            }
+            onRefused(attempt, verdict);
+        }
+    }
+
+    /**
+     * Returns the handshake verdict, with a clearer message in one case. An older single-group member does not know
+     * about multi-group hosts, and refuses such a host with a misleading message about a wrong group ID.
+     */
+    private Verdict explained(Verdict verdict) {
+        return config.host && !verdict.isAccepted() && verdict.code() == RefusalCode.GROUP
+                ? Verdict.refused(RefusalCode.GROUP, PeerAdmission.otherSort(false))
+                : verdict;
+    }
+
+    private boolean mayUseFrames(Attempt attempt) {
+        return attempt.framed == null && !framesFailed && dialer.supportsFrames();
+    }
+
+    private void onAccepted(Attempt attempt, long incarnation) {
+        attempt.accepted = true;
+        wasAccepted = true;
+        nameFailed = false;
+        if (attempt.guess != null) {
+            dialer.redirect(attempt.target, attempt.guess);
+        }
+        lastRefusal = Verdict.ACCEPTED;
+        markConnected();
+        config.listener.connected(peer, incarnation);
+        queue.caughtUp();
+        attempt.call.request(1);
+        pump();
+    }
+
+    private void onKeepalive(Attempt attempt, HandshakeReply reply) {
+        if (reply.verdict().isAccepted()) {
+            markHealthy();
+            redialsAtOnce = true;
+            attempt.call.request(1);
+            // Call pump() even if there is nothing to send, because it also replaces the connection if the trusted
+            // certificate authorities have changed.
+            pump();
+        } else {
+            onRefused(attempt, reply.verdict());
+        }
+    }
+
+    private void onRefused(Attempt attempt, Verdict verdict) {
+        if (!verdict.equals(lastRefusal)) {
+            lastRefusal = verdict;
+            if (verdict.code() == RefusalCode.REMOVED) {
+                LOG.info("{} at {}: {}", TransportLogging.node(peer), attempt.target, verdict.text());
+            } else {
+                LOG.warn("{} at {}: refused, {}", TransportLogging.node(peer), attempt.target, verdict);
+            }
+            config.listener.refused(peer, verdict.code(), verdict.text());
+        }
+        if (attempt == current) {
+            disconnect("refused");
+            scheduleRetry();
+        }
+    }
+
+    private void abandon(Attempt attempt, String reason) {
+        if (attempt == current) {
+            disconnect(reason);
+            lost(attempt, reason);
+        }
+    }
+
+    private void lost(Attempt attempt, String reason) {
+        framesFailed = attempt.framed != null && attempt.guess == null && !attempt.accepted;
+        snapshotAddress = null;
+        lost(reason);
+    }
+
+    private void onSilenceTimeout(Attempt attempt) {
+        if (attempt == current) {
+            // No keepalive has arrived in time, so the gRPC channel may be dead. Discard the channel, so that the next
+            // attempt opens a new one.
+            dialer.discard(attempt.target, attempt.channel);
+            abandon(attempt, "no keepalive for " + config.silenceTimeout.toMillis() + " ms");
+        }
+    }
+
+    private void onClose(Attempt attempt, Status status) {
+        if (status.getCode() == Status.Code.UNAVAILABLE) {
+            dialer.discard(attempt.target, attempt.channel);
+        }
+        if (attempt == current) {
+            current = null;
+            attempt.end();
+            // Report a refused connection, which suggests that the peer has crashed. A connect timeout is also a
+            // ConnectException and gets reported too. That is harmless, because the node treats the report only as a
+            // hint.
+            if (wasAccepted && status.getCause() instanceof ConnectException) {
+                wasAccepted = false;
+                queue.reportRefusedConnection();
+            }
+            lost(attempt, status.isOk() ? "the peer ended the stream" : GrpcStatusTranslator.text(status));
+        }
+    }
+
+    /** One connection attempt and its call. The callbacks run on the event loops. */
+    private final class Attempt extends ClientCall.Listener<byte[]> {
+        final String target;
+        final ManagedChannel channel;
+        final ClientCall<LazilySerializedPayload, byte[]> call;
+        final ProgressWatchdog watchdog;
+        final long generation = dialer.generation();
+
+        /** The remote address of a frame connection; null for gRPC. */
+        final @Nullable SocketAddress framed;
+
+        /**
+         * The IP address that this attempt uses because the peer was unreachable under its host name, or null if the
+         * attempt uses the host name.
+         */
+        final @Nullable InetAddress guess;
+
+        boolean accepted;
+
+        Attempt(
+                String target,
+                ManagedChannel channel,
+                ClientCall<LazilySerializedPayload, byte[]> call,
+                @Nullable SocketAddress framed,
+                @Nullable InetAddress guess) {
+            this.guess = guess;
+            this.framed = framed;
+            this.target = target;
+            this.channel = channel;
+            this.call = call;
+            this.watchdog = new ProgressWatchdog(
+                    scheduler, config.silenceTimeout, () -> serial.execute(() -> onSilenceTimeout(this)));
+        }
+
+        void end() {
+            watchdog.stop();
+            if (guess != null && accepted) {
+                dialer.redirect(target, null);
+            }
+        }
+
+        @Override
+        public void onMessage(byte[] bytes) {
+            serial.execute(() -> onReply(this, bytes));
+        }
+
+        @Override
+        public void onReady() {
+            serial.execute(() -> {
+                pump();
+                if (accepted && queue.isEmpty()) {
+                    queue.caughtUp();
+                }
+            });
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            serial.execute(() -> StreamingPeerLink.this.onClose(this, status));
+        }
+    }
+}

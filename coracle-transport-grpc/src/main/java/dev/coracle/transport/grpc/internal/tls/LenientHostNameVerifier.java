@@ -1,0 +1,81 @@
+package dev.coracle.transport.grpc.internal.tls;
+
+import dev.coracle.node.transport.CertificateHostVerifier;
+import dev.coracle.node.transport.HostPort;
+import dev.coracle.transport.grpc.RevocableTrust;
+import io.grpc.ChannelCredentials;
+import io.grpc.TlsChannelCredentials;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.util.List;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.TrustManager;
+
+/**
+ * Verifies the server's TLS certificate against a host name that the JDK's own verification rejects as malformed, such
+ * as {@code shop_store_1}, which contains underscores.
+ */
+public final class LenientHostNameVerifier extends ChannelInboundHandlerAdapter {
+    private final String host;
+
+    private LenientHostNameVerifier(String host) {
+        this.host = host;
+    }
+
+    /**
+     * Adds this handler to the front of an outgoing connection's pipeline, if the JDK cannot verify certificates for
+     * the address's host name.
+     */
+    public static void maybeInstall(ChannelPipeline pipeline, ChannelCredentials credentials, HostPort address) {
+        if (!leavesHostsToJdk(credentials) || address.hasStandardHost()) {
+            return;
+        }
+        pipeline.addFirst(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelActive(ChannelHandlerContext context) {
+                // Pass the event on first, because gRPC adds its TLS handler to the pipeline in response to it.
+                context.fireChannelActive();
+                ChannelHandlerContext tls = pipeline.context(SslHandler.class);
+                if (tls != null && CertificateHostVerifier.takeOver(((SslHandler) tls.handler()).engine())) {
+                    pipeline.addAfter(tls.name(), null, new LenientHostNameVerifier(address.host()));
+                }
+                pipeline.remove(this);
+            }
+        });
+    }
+
+    /**
+     * Checks whether the credentials leave host name verification to the JDK. An application's custom trust manager may
+     * have its own rules.
+     */
+    private static boolean leavesHostsToJdk(ChannelCredentials credentials) {
+        if (!(credentials instanceof TlsChannelCredentials tls)) {
+            return false;
+        }
+        List<TrustManager> trusted = tls.getTrustManagers();
+        return trusted == null
+                || trusted.get(0) instanceof RevocableTrust
+                || trusted.get(0).getClass().getModule().equals(TrustManager.class.getModule());
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof SslHandshakeCompletionEvent handshake && handshake.isSuccess()) {
+            ChannelHandlerContext tls = context.pipeline().context(SslHandler.class);
+            try {
+                CertificateHostVerifier.verify(
+                        ((SslHandler) tls.handler()).engine().getSession(), host);
+            } catch (SSLHandshakeException e) {
+                // Close the socket without going through the TLS handler. That handler would first send its buffered
+                // data to the unverified server.
+                var unused = tls.close();
+                context.fireExceptionCaught(e);
+                return;
+            }
+        }
+        context.fireUserEventTriggered(event);
+    }
+}
