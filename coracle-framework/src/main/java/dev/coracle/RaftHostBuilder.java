@@ -2,6 +2,7 @@ package dev.coracle;
 
 import dev.coracle.codec.Dialect;
 import dev.coracle.effects.Publisher;
+import dev.coracle.effects.SchemaRecordingStateMachine;
 import dev.coracle.effects.Topic;
 import dev.coracle.internal.base.ApplicationKindCompatibility;
 import dev.coracle.internal.catalogue.GroupCatalogue;
@@ -380,6 +381,15 @@ public final class RaftHostBuilder {
     }
 
     /**
+     * Accepts a schema change of the entity types on this host, in addition to the changes that each type accepts with
+     * {@link GroupType#acceptCodecShape}. See {@link RaftBuilder#acceptCodecShape}.
+     */
+    public RaftHostBuilder acceptCodecShape(String shapeId) {
+        root.acceptCodecShape(shapeId);
+        return this;
+    }
+
+    /**
      * Sets how long idempotency keys (request keys) are retained in groups whose type does not set
      * {@link GroupType#keepKeys}. See {@link RaftBuilder#keepKeys}.
      */
@@ -478,6 +488,10 @@ public final class RaftHostBuilder {
         MemberConfiguration<?, ?, ?> replica = type.newReplica(group, host, world);
         if (replica.stateCodec == null) {
             replica.stateCodec = RaftBuilder.stateCodecOf(replica.machine);
+        }
+        if (host.acceptCodecShape != null && replica.machine instanceof SchemaRecordingStateMachine) {
+            String own = replica.acceptCodecShape;
+            replica.acceptCodecShape = host.acceptCodecShape + (own == null ? "" : "," + own);
         }
         return replica;
     }

@@ -42,15 +42,9 @@ class EntitiesAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(RaftHostAutoConfiguration.class)
-    EntityGroupTypes coracleEntityGroups(
-            List<EntityType<?>> types, RaftProperties properties, EntityBeanContainer container) {
-        String accepted = properties.acceptCodecShape();
+    EntityGroupTypes coracleEntityGroups(List<EntityType<?>> types, EntityBeanContainer container) {
         return new EntityGroupTypes(
-                types.stream()
-                        .<GroupType<?, ?, ?>>map(type -> accepted == null
-                                ? type.groupType()
-                                : type.groupType().acceptCodecShape(accepted))
-                        .toList(),
+                types.stream().<GroupType<?, ?, ?>>map(EntityType::groupType).toList(),
                 builder -> EntityHost.of(builder).container(container));
     }
 

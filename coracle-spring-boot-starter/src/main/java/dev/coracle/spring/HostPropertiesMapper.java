@@ -54,6 +54,7 @@ final class HostPropertiesMapper {
                 size -> builder.segmentBytes(RaftProperties.toInt(group.nameOf("segmentBytes"), size)));
         set(given.maxPendingBytes(), size -> builder.maxPendingBytes(size.toBytes()));
         set(given.repeatLostQueries(), builder::repeatLostQueries);
+        set(given.acceptCodecShape(), builder::acceptCodecShape);
         set(keepKeysOfTypes(given), builder::keepKeys);
     }
 

@@ -161,6 +161,13 @@ class EntitiesAutoConfigurationTest {
         }
     }
 
+    static class DeclaresSecondType {
+        @Bean
+        RaftHostCustomizer shards(ApplicationContext context) {
+            return builder -> context.getBean("second", EntityType.class).addTo(builder, 1);
+        }
+    }
+
     @Test
     void thePropertyThatTheErrorPrintsAcceptsTheChangesOfSeveralTypesInOneStart(@TempDir Path folder) {
         var host = bare.withBean(Caller.class)
@@ -169,8 +176,8 @@ class EntitiesAutoConfigurationTest {
                         "coracle.raft-address=127.0.0.1:" + Ports.free(),
                         "coracle.in-memory=false",
                         "coracle.data-directory=" + folder,
-                        "coracle.host.entity-shards.notes=1",
-                        "coracle.host.entity-shards.pageCounts=1");
+                        "coracle.host.entity-shards.notes=1")
+                .withUserConfiguration(DeclaresSecondType.class);
         AtomicInteger keys = new AtomicInteger();
         ContextConsumer<ApplicationContext> useBothTypes = context -> {
             String key = "k" + keys.incrementAndGet();
