@@ -50,7 +50,8 @@ public final class ReplicaCallHandler implements CallHandler {
 
     @Override
     public boolean neverBlocks(int kind) {
-        return CallKind.of(kind).isCommand() || kind == CallKind.QUERY.number();
+        CallKind call = CallKind.of(kind);
+        return call.isCommand() || call == CallKind.QUERY || call == CallKind.CALL_MACHINE;
     }
 
     @Override
