@@ -19,10 +19,10 @@ public final class SideEffectChecksumProposer {
 
     /**
      * How long a group with a {@code DecidingStateMachine} delays a digest entry that would cover only commands without
-     * events, messages or timers. Such a group logs few commands, because each one combines many calls. With a shorter
-     * delay, every second log entry would be a digest.
+     * events, messages or timers. Nothing waits for such a digest, and each one costs a round of replication and a file
+     * write on every replica.
      */
-    private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long COLLECT_OUTCOMES_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
      * The minimum interval between digest entries in a busy group that runs a {@code DecidingStateMachine}. An event or
