@@ -63,10 +63,12 @@ public record GroupMetadata(
 
     /** Returns the group's replica on a host, or null if that host has none. */
     public @Nullable ReplicaMetadata replicaOn(long host) {
-        return replicas.stream()
-                .filter(replica -> replica.host() == host)
-                .findFirst()
-                .orElse(null);
+        for (ReplicaMetadata replica : replicas) {
+            if (replica.host() == host) {
+                return replica;
+            }
+        }
+        return null;
     }
 
     /**
